@@ -133,6 +133,7 @@ const CANONICAL: &[&str] = &[
     "promise read-within 30s",
     "promise online-within 1500ms",
     "promise read-once",
+    "promise nothing-read-lost",
     "promise describe group g answer=\"g stable\\n*\"",
     "promise describe brokers answer=",
 ];

@@ -73,6 +73,40 @@ fn the_order_of_a_key_is_followed() {
 }
 
 #[test]
+fn a_record_that_is_given_up_before_a_later_one_leaves_a_hole() {
+    // Why: "paid" without "created" is in order, and wrong all the same. But a record that timed out may be stored after all.
+    let scenario = |fault: &str, key: &str, apart: &str| {
+        format!(
+            "cluster brokers=1\ntopic orders replicas=1\nproducer p1 linger.ms=0 enable.idempotence=false retries=0 max.in.flight.requests.per.connection=1
+             produce p1 orders value=first\nslow p1 1 latency=20ms\non Produce orders {fault}\nsend p1 orders key=apple value=created\nwait {apart}
+             send p1 orders key={key} value=paid\nwait 5s"
+        )
+    };
+    let refused = "error NOT_ENOUGH_REPLICAS";
+    let broken = judged("key-order", &scenario(refused, "apple", "10ms"));
+    assert!(!broken.is_kept && broken.has_holes && broken.fact().is_some(), "{broken:?}");
+    assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
+    assert!(judged("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
+    assert!(judged("key-order", &scenario(refused, "apple", "1s")).is_kept, "the application knew");
+    assert!(judged("key-order", &scenario("lose response", "apple", "10ms")).is_kept, "it was stored");
+}
+
+#[test]
+fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
+    // Why: a consumer has acted on it, and whoever reads the topic again comes to another result. It takes no ack for that.
+    let scenario = |unclean: bool| {
+        format!(
+            "cluster brokers=2 broker.session.timeout.ms=3000\ntopic orders replicas=1,2 unclean.leader.election.enable={unclean}
+             producer p1 acks=0\nconsumer c1 assign=orders-0\nwait 2s\nstop 2\nsend p1 orders value=a\nwait 2s\nkill 1\nwait 5s\nstart 2\nwait 5s"
+        )
+    };
+    let broken = judged("nothing-read-lost", &scenario(true));
+    assert!(!broken.is_kept && broken.records == 1 && broken.fact().is_some(), "{broken:?}");
+    assert!(judged("nothing-lost", &scenario(true)).is_kept);
+    assert!(judged("nothing-read-lost", &scenario(false)).is_kept);
+}
+
+#[test]
 fn records_have_to_be_read_in_time() {
     // Why: a consumer that is cut off keeps its partitions until its session ends, and whoever waits for the records sees that first.
     let scenario = "cluster brokers=3 seed=5\ntopic orders partitions=2 replication=3\nproducer p1\nconsumer c1 topics=orders group=g

@@ -125,8 +125,7 @@ fn a_slow_link_leaves_a_hole_in_the_order() {
         "after 27ms send p orders value=paid",
     ];
     let question = Question {
-        // Every record is acknowledged and on every replica.
-        promise: "promise describe records answer=\"\"".into(),
+        promise: "promise key-order".into(),
         nodes: vec!["brokers".into(), "controllers".into()],
         meanwhile: meanwhile.map(String::from).to_vec(),
         ..question(scenario, &[Kind::Slow], 1)

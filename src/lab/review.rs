@@ -2,6 +2,7 @@
 
 use super::why::Question;
 use super::{Lab, Recorded, Replay};
+use crate::kafka::record::TopicPartition;
 use crate::world::World;
 use crate::world::account::{Account, Report};
 use crate::world::command::{Command, Promise};
@@ -35,8 +36,10 @@ impl Review {
 
     /// What to ask "Why?" about, if a promise was broken. `world` is the run's end.
     pub fn question(&self, promise: &Promise, world: &World) -> Option<Question> {
+        let record = |(partition, position): (&TopicPartition, _)| Question::Record(partition.clone(), position);
         match promise {
-            Promise::NothingLost => world.judge.lost().next().map(|(partition, position)| Question::Record(partition.clone(), position)),
+            Promise::NothingLost => world.judge.lost().next().map(record),
+            Promise::NothingReadLost => world.judge.lost_after_read().next().map(record),
             _ => self.verdicts.iter().find(|verdict| verdict.promise == *promise)?.fact().map(Question::Fact),
         }
     }

@@ -124,8 +124,8 @@ fn does(lang: Lang, command: &Command) -> &'static str {
             "정한 시간 동안, 어떤 일이 일어날 때까지, 또는 모든 `on` 줄이 끝날 때까지 시간이 흐르게 합니다. 파일에서 `@9.5 kill broker-1`처럼 쓰면 앞 명령의 결과를 기다리지 않고 시작 후 9.5초에 실행합니다.",
         ),
         Command::Promise(_) => (
-            "Says what the run is to keep: nothing-lost, stored-once, key-order, read-within, online-within, read-once, or an answer of describe.",
-            "실행이 지켜야 할 약속을 정합니다: nothing-lost, stored-once, key-order, read-within, online-within, read-once, 또는 describe의 답.",
+            "Says what the run is to keep: nothing-lost, nothing-read-lost, stored-once, key-order, read-within, online-within, read-once, or an answer of describe.",
+            "실행이 지켜야 할 약속을 정합니다: nothing-lost, nothing-read-lost, stored-once, key-order, read-within, online-within, read-once, 또는 describe의 답.",
         ),
         Command::Describe(_) => ("Shows the state of something.", "현재 상태를 보여 줍니다."),
         Command::Outside(_) => (

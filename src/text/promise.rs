@@ -17,6 +17,7 @@ pub fn promise(lang: Lang, promise: &Promise) -> Rich {
     let within = |en, ko, us: i64| say(lang, en, ko, &[Arg::Text(&span(lang, us))]);
     match promise {
         Promise::NothingLost => say(lang, "No acknowledged record is lost", "ack를 받은 레코드는 유실되지 않음", &[]),
+        Promise::NothingReadLost => say(lang, "No record is lost after it was read", "읽은 레코드는 유실되지 않음", &[]),
         Promise::StoredOnce => say(lang, "No record is stored twice", "어떤 레코드도 두 번 저장되지 않음", &[]),
         Promise::KeyOrder => say(lang, "The order of every key holds", "키마다 순서가 유지됨", &[]),
         Promise::ReadWithin(span) => within("No reader is behind by more than %0", "컨슈머가 %0 넘게 뒤처지지 않음", *span),
@@ -44,11 +45,20 @@ pub fn proof(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) -> Rc<str>) ->
         (Promise::NothingLost, false) => say("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
         (Promise::NothingLost, true) if verdict.records == 0 => say("No record was acknowledged.", "ack를 받은 레코드가 없습니다."),
         (Promise::NothingLost, true) => say("%0 of %0 are there.", "%0개 모두 있습니다."),
+        (Promise::NothingReadLost, false) => {
+            say("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1).")
+        }
+        (Promise::NothingReadLost, true) if verdict.records == 0 => say("No record was read.", "읽은 레코드가 없습니다."),
+        (Promise::NothingReadLost, true) => say("No leader lacks a record that was read.", "읽은 레코드 중 리더에 없는 것은 없습니다."),
         (Promise::StoredOnce, false) => {
             say("%0 record|s stored once more; the first is %1.", "레코드 %0개가 한 번 더 저장됐습니다. 첫 레코드는 %1입니다.")
         }
         (Promise::StoredOnce, true) if verdict.records == 0 => say("None was found twice.", "두 번 저장된 레코드를 찾지 못했습니다."),
         (Promise::StoredOnce, true) => say("%0 record|s sent again, and stored once.", "레코드 %0개를 다시 보냈지만 한 번만 저장됐습니다."),
+        (Promise::KeyOrder, false) if verdict.has_holes => say(
+            "%0 record|s given up and missing, while later ones got their ack. The first hole is before %1.",
+            "나중 레코드는 ack를 받았는데, 그 앞의 레코드 %0개는 전송에 실패해 빠져 있습니다. 첫 빈자리는 %1 앞입니다.",
+        ),
         (Promise::KeyOrder, false) => say(
             "%0 record|s came behind later ones; the first is %1.",
             "레코드 %0개가 나중 레코드보다 뒤에 왔습니다. 첫 레코드는 %1입니다.",

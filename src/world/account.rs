@@ -3,6 +3,7 @@
 //! It observes a world from outside: it begins at any instant, and is told the facts from then on. Whatever concludes how a run went asks here.
 
 mod history;
+mod holes;
 mod lane;
 mod report;
 
@@ -21,6 +22,7 @@ use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{RecordId, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use history::{History, Moment};
+use holes::Holes;
 use report::longest;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -125,8 +127,10 @@ pub struct Account {
     shared: Vec<Rc<str>>,
     /// The latest record that each reader got of a key, by producer.
     order: SortedMap<Client, BTreeMap<(i32, Rc<str>), u32>>,
-    /// What was lost, and stored again, before.
+    holes: Holes,
+    /// What was lost after an ack, lost after a read, and stored again, before.
     lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
+    read_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     stored_before: Vec<(TopicPartition, OffsetAndEpoch)>,
 }
 
@@ -134,8 +138,9 @@ impl Account {
     /// Begins at this instant, with everybody who writes or reads now.
     pub fn begin(world: &World) -> Account {
         let stored_before = world.judge.stored_again().map(|(partition, position)| (partition.clone(), position)).collect();
+        let read_before = world.judge.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
         let outside = world.outside().map(|(node, _)| *node).collect();
-        let mut account = Account { since: world.now, lost_before: lost(world), stored_before, outside, ..Account::default() };
+        let mut account = Account { since: world.now, lost_before: lost(world), read_before, stored_before, outside, ..Account::default() };
         for (partition, _) in offline(world) {
             account.offline.insert(partition, Moment { at: world.now, fact: world.fact_count });
         }
@@ -259,6 +264,7 @@ impl Account {
     /// Takes in the next fact of the run, with its number.
     pub fn hear(&mut self, number: u64, entry: &Entry) {
         let (at, node) = (entry.at, entry.node);
+        self.holes.hear(number, entry);
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } if !is_internal(&partition.topic) => {
                 self.clients.entry(Client::Producer(node)).or_default();
@@ -669,6 +675,10 @@ impl Account {
         for (partition, since) in &self.offline {
             Case::keep_longest(&mut worst.offline, offline_case(partition, *since, now));
         }
+        for hole in self.holes.cases(world) {
+            partitions.entry(hole.partition.clone()).or_default().holes += 1;
+            Case::keep_first(&mut worst.hole, hole);
+        }
         let mut count = |partition: &TopicPartition, position, add: fn(&mut Tally)| {
             add(partitions.entry(partition.clone()).or_default());
             if let Some(producer) = world.judge.producer_of(partition, position) {
@@ -684,6 +694,10 @@ impl Account {
             if known.is_none_or(|known| known.partition != *partition) {
                 Case::keep_first(&mut worst.lost, self.case(partition, position.offset, now, |history| history.lost(*position)));
             }
+        }
+        for (partition, position) in world.judge.lost_after_read().filter(|(partition, at)| is_new(&self.read_before, partition, *at)) {
+            count(partition, position, |tally| tally.lost_after_read += 1);
+            worst.lost_after_read.get_or_insert_with(|| self.case(partition, position.offset, now, |history| history.lost(position)));
         }
         for (partition, position) in world.judge.stored_again().filter(|(partition, at)| is_new(&self.stored_before, partition, *at)) {
             count(partition, position, |tally| tally.stored_twice += 1);

@@ -204,9 +204,11 @@ pub enum Describe {
 pub enum Promise {
     /// No acknowledged record is lost.
     NothingLost,
+    /// No record is lost after a consumer has read it.
+    NothingReadLost,
     /// No record is stored twice.
     StoredOnce,
-    /// The records of a key are stored and read in the order in which they were sent.
+    /// The records of a key are stored and read in the order in which they were sent, and none is missing in between.
     KeyOrder,
     /// Every record is read so soon after it was stored, by each group and each consumer without one.
     ReadWithin(Micros),

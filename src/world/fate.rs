@@ -488,9 +488,14 @@ impl Judge {
         self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).acknowledged)
     }
 
+    /// Records that were read and then lost, acknowledged or not.
+    pub fn lost_after_read(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).read)
+    }
+
     /// Records that were read, and lost without ever being acknowledged.
     pub fn vanished(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
-        self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).verdict() == Verdict::Vanished)
+        self.lost_after_read().filter(|(partition, position)| self.fate(partition, *position).verdict() == Verdict::Vanished)
     }
 
     /// Records that were appended twice, at all their positions.

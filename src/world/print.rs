@@ -214,6 +214,7 @@ impl fmt::Display for Promise {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Promise::NothingLost => f.write_str("promise nothing-lost"),
+            Promise::NothingReadLost => f.write_str("promise nothing-read-lost"),
             Promise::StoredOnce => f.write_str("promise stored-once"),
             Promise::KeyOrder => f.write_str("promise key-order"),
             Promise::ReadWithin(span) => write!(f, "promise read-within {}", Span(*span)),

@@ -17,6 +17,8 @@ pub struct Verdict {
     pub records: u64,
     /// The worst case, also of a promise that was kept in spite of it.
     pub worst: Option<Case>,
+    /// Whether these records are missing before later ones. The worst case is the record behind the first hole.
+    pub has_holes: bool,
     /// What was read again.
     pub again: Option<Again>,
     /// What the command answered in the end.
@@ -45,13 +47,19 @@ impl Promise {
         let acknowledged = || report.all(|tally| tally.acknowledged);
         let verdict = |wrong: u64, judged: u64, worst: &Option<Case>| {
             let (is_kept, records) = (wrong == 0, if wrong > 0 { wrong } else { judged });
-            Verdict { promise: self.clone(), is_kept, records, worst: worst.clone(), again: None, answer: Vec::new() }
+            Verdict { promise: self.clone(), is_kept, records, worst: worst.clone(), has_holes: false, again: None, answer: Vec::new() }
         };
         let lasts_longer = |case: &Option<Case>, than: Micros| u64::from(case.as_ref().is_some_and(|case| case.lasts() > than));
         match self {
             Promise::NothingLost => verdict(report.lost(), acknowledged(), &worst.lost),
+            Promise::NothingReadLost => {
+                verdict(report.all(|tally| tally.lost_after_read), report.all(|tally| tally.read), &worst.lost_after_read)
+            }
             Promise::StoredOnce => {
                 verdict(report.all(|tally| tally.stored_twice), report.all(|tally| tally.retried.values().sum()), &worst.stored_twice)
+            }
+            Promise::KeyOrder if worst.hole.is_some() => {
+                Verdict { has_holes: true, ..verdict(report.all(|tally| tally.holes), 0, &worst.hole) }
             }
             Promise::KeyOrder => {
                 let wrong = report.independent().map(|client| client.tally.out_of_order).sum();
@@ -70,6 +78,11 @@ impl Promise {
                 Verdict { is_kept: answer_matches(expected, &answer), answer, ..verdict(0, 0, &None) }
             }
         }
+    }
+
+    /// Whether it says nothing of a run without consumers.
+    pub fn needs_readers(&self) -> bool {
+        matches!(self, Promise::NothingReadLost | Promise::ReadWithin(_) | Promise::ReadOnce)
     }
 
     /// How long a run has to go on after its last act, until it is certain whether the promise is kept.

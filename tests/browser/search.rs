@@ -189,7 +189,7 @@ fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
     browser.wait_for("const way = one('button', '데이터를 잃을 수 있을까요?'); way?.focus(); return !!way")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const first = document.querySelector('input[name=promise]'); first?.focus(); return !!first")?;
-    browser.press(&[key::DOWN; 5])?;
+    browser.press(&[key::DOWN; 6])?;
     browser.press(&[key::TAB])?;
     browser.wait_for("return document.activeElement.name === 'own'")?;
     browser.js("document.activeElement.select()")?;

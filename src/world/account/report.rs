@@ -88,6 +88,10 @@ impl Case {
 pub struct Worst {
     /// The first acknowledged record that is gone, and when it went.
     pub lost: Option<Case>,
+    /// The first record that was read and is gone, and when it went.
+    pub lost_after_read: Option<Case>,
+    /// The record behind the first hole, and when the missing one was given up.
+    pub hole: Option<Case>,
     /// The first record that was stored once more.
     pub stored_twice: Option<Case>,
     /// The first record that came behind a later one.
@@ -127,6 +131,10 @@ pub struct Tally {
     pub given_up: u64,
     /// Acknowledged records that are gone.
     pub lost: u64,
+    /// Records that a consumer has read, and that are gone.
+    pub lost_after_read: u64,
+    /// Records that were given up and never stored, while a later one with their key was acknowledged.
+    pub holes: u64,
     /// Records that were stored once more, because a producer sent them again.
     pub stored_twice: u64,
     pub read_twice: u64,

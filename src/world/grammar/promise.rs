@@ -7,6 +7,7 @@ pub(super) fn promise(line: &mut Line) -> Parsed<Promise> {
     let within = |line: &mut Line| line.next(Expected::Duration)?.duration();
     let known = [
         ("nothing-lost", 'l'),
+        ("nothing-read-lost", 'n'),
         ("stored-once", 's'),
         ("key-order", 'k'),
         ("read-within", 'w'),
@@ -16,6 +17,7 @@ pub(super) fn promise(line: &mut Line) -> Parsed<Promise> {
     ];
     Ok(match line.choice(&known)? {
         'l' => Promise::NothingLost,
+        'n' => Promise::NothingReadLost,
         's' => Promise::StoredOnce,
         'k' => Promise::KeyOrder,
         'w' => Promise::ReadWithin(within(line)?),

@@ -23,7 +23,7 @@ use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
 /// The promises to choose from, as they stand behind `promise`.
-const PROMISES: [&str; 5] = ["nothing-lost", "stored-once", "key-order", "read-once", "online-within 30s"];
+const PROMISES: [&str; 6] = ["nothing-lost", "nothing-read-lost", "stored-once", "key-order", "read-once", "online-within 30s"];
 
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct SearchView {

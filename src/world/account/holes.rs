@@ -1,0 +1,91 @@
+//! Finds holes in the order of a key: a producer gives a record up, and gets the ack for a later one (KAFKA-15591).
+//!
+//! A record that is sent after the error makes no hole: the application knew, and chose to go on. Records without a key count as one key.
+
+use super::history::Moment;
+use super::report::Case;
+use crate::kafka::fact::Fact;
+use crate::kafka::record::{RecordId, TopicPartition};
+use crate::sim::NodeId;
+use crate::world::World;
+use crate::world::fate::OffsetAndEpoch;
+use crate::world::trace::Entry;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// So many records that were given up are followed; of further ones nothing is said.
+const MOST: usize = 1_000;
+
+/// A record without an ack.
+#[derive(Clone, Debug)]
+struct Unacknowledged {
+    partition: TopicPartition,
+    key: Option<Rc<str>>,
+    /// Where a leader last appended it.
+    appended: Option<OffsetAndEpoch>,
+    given_up: Option<Moment>,
+    /// The offset of the first later record with its key that was acknowledged.
+    successor: Option<i64>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Holes {
+    records: BTreeMap<RecordId, Unacknowledged>,
+    given_up: usize,
+}
+
+impl Holes {
+    /// Takes in the next fact of the run, with its number.
+    pub(super) fn hear(&mut self, number: u64, entry: &Entry) {
+        match &entry.fact {
+            Fact::RecordSent { record, partition, key, .. } => {
+                let (partition, key) = (partition.clone(), key.clone());
+                self.records.insert(*record, Unacknowledged { partition, key, appended: None, given_up: None, successor: None });
+            }
+            Fact::Appended { base_offset, leader_epoch, records, .. } => {
+                for (offset, record) in (*base_offset..).zip(records.iter()) {
+                    if let Some(known) = self.records.get_mut(record) {
+                        known.appended = known.appended.max(Some(OffsetAndEpoch { epoch: *leader_epoch, offset }));
+                    }
+                }
+            }
+            Fact::RecordFailed { record, .. } if self.given_up == MOST => _ = self.records.remove(record),
+            Fact::RecordFailed { record, .. } => {
+                if let Some(known) = self.records.get_mut(record) {
+                    known.given_up = Some(Moment { at: entry.at, fact: number });
+                    self.given_up += 1;
+                }
+            }
+            Fact::RecordAcknowledged { record, offset, sent_at, .. } => {
+                let Some(later) = self.records.remove(record) else { return };
+                for (_, earlier) in self.records.range_mut(RecordId { number: 0, ..*record }..*record) {
+                    let was_open = earlier.given_up.is_none_or(|given_up| *sent_at < given_up.at);
+                    if was_open && earlier.partition == later.partition && earlier.key == later.key {
+                        earlier.successor = earlier.successor.or(*offset);
+                    }
+                }
+            }
+            Fact::Killed | Fact::Stopped => self.records.retain(|record, of| record.producer != entry.node.0 || of.given_up.is_some()),
+            _ => {}
+        }
+    }
+
+    /// For each hole, the record behind it.
+    pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = Case> {
+        self.records.iter().filter_map(|(record, of)| {
+            let (Moment { at, fact }, offset) = of.given_up.zip(of.successor)?;
+            let is_stored = of.appended.is_some_and(|position| !world.judge.fate(&of.partition, position).lost);
+            // A transaction with a failed record can only be aborted, and the later ones go with it.
+            let aborts =
+                world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());
+            (!is_stored && !aborts).then(|| Case {
+                partition: of.partition.clone(),
+                offset,
+                reader: None,
+                from: at,
+                to: at,
+                fact: Some(fact),
+            })
+        })
+    }
+}
