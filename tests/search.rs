@@ -2,7 +2,7 @@
 
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::search::fault::Kind;
+use kafka_playground::search::fault::{Kind, Role};
 use kafka_playground::search::inquiry::{Inquiry, News, Task, Wish};
 use kafka_playground::search::odds::{Event, Odds, Plan};
 use kafka_playground::search::remedy::remedies;
@@ -135,12 +135,12 @@ fn a_slow_link_leaves_a_hole_in_the_order() {
 }
 
 #[test]
-fn no_crash_or_pause_of_any_two_brokers_loses_what_all_in_sync_replicas_have() {
+fn no_two_crashes_restarts_pauses_or_cuts_lose_what_all_in_sync_replicas_have() {
     // Why: this is what acks=all promises, with min.insync.replicas=2 and clean elections.
     let scenario = format!(
         "cluster brokers=3 {SOON}\ntopic t replicas=1,2,3 min.insync.replicas=2\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
-    let report = search(question(&scenario, &[Kind::Kill, Kind::Pause], 2));
+    let report = search(question(&scenario, &Kind::USUAL, 2));
     assert_eq!(report.found, None);
     let level = report.levels[2];
     assert!(level.is_done && level.cases > 500 && level.tally.tried() == level.cases, "{level:?}");
@@ -181,6 +181,33 @@ fn whoever_writes_with_other_acks_is_searched_too() {
         "cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p\nproducer old acks=1\nproduce p t value=x\nproduce old t value=x\nwait 1s\n"
     );
     assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop]);
+}
+
+#[test]
+fn a_consumer_that_crashes_comes_back_and_does_its_work_twice() {
+    // Why: one that stayed dead would never read anything again, and the promise would seem to hold.
+    let scenario = "cluster brokers=1 offsets.topic.num.partitions=1 offsets.topic.replication.factor=1\ntopic t replicas=1\nproducer p
+        consumer c topics=t group=g\nwait 12s\n";
+    let with = |kind: Kind| {
+        let (promise, meanwhile) = ("promise read-once".into(), vec!["send p t value=x".into()]);
+        found(Question { promise, meanwhile, nodes: vec!["clients".into()], ..question(scenario, &[kind], 1) })
+    };
+    assert_eq!(with(Kind::Kill), [Kind::Kill]);
+    assert_eq!(with(Kind::Stop), []);
+}
+
+#[test]
+fn a_report_names_who_did_not_fail_and_where_nobody_wrote() {
+    // Why: "no loss found" in one topic says nothing of the next, which may have a single replica.
+    let scenario =
+        format!("cluster brokers=2 {SOON}\ntopic a replicas=1,2 min.insync.replicas=2\ntopic b replicas=2\nproducer p\nwait 2s\n");
+    let usual = question(&scenario, &[Kind::LoseDisk], 1);
+    let report = search(usual.clone());
+    assert_eq!((report.found, report.other_topics), (None, vec!["b".to_owned()]));
+    assert_eq!(report.other_roles, [Role::Controllers, Role::Clients]);
+    let other = Question { topic: Some("b".into()), ..usual };
+    assert_eq!(found(other.clone()).len(), 1);
+    assert_eq!(found(Question { spared: vec!["broker-2".into()], ..other }), []);
 }
 
 #[test]

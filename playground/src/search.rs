@@ -31,7 +31,7 @@ pub(crate) struct Search {
     /// A scenario or link; `-` reads standard input. From its end on, faults strike
     #[arg(required = true)]
     file: Option<String>,
-    /// What must not break: nothing-lost, stored-once, key-order, read-once, "read-within 30s" and so on, as `playground help promise` says
+    /// What must not break: nothing-lost, nothing-read-lost, stored-once, key-order, read-once, "read-within 30s" and so on, as `playground help promise` says
     #[arg(long, default_value = "nothing-lost")]
     promise: String,
     /// How many faults there are at most in one run
@@ -43,8 +43,8 @@ pub(crate) struct Search {
     /// Who fails, and between whom links do: brokers, controllers, clients, or names
     #[arg(long, value_delimiter = ',', default_value = "brokers")]
     nodes: Vec<String>,
-    /// Leave out a fault, by its command: "cut 1 2"
-    #[arg(long, value_name = "COMMAND")]
+    /// Leave out a fault by its command, or a node by its name: "cut 1 2", broker-3
+    #[arg(long, value_name = "WHAT")]
     without: Vec<String>,
     /// How long each fault lasts [default: long enough for the controller to notice]
     #[arg(long, value_name = "DURATION", value_parser = duration)]
@@ -312,8 +312,11 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
         writeln!(out, "These are only the shares {}.", shares.join(", "))?;
     }
-    let left_out = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| *name);
-    let left_out: Vec<&str> = left_out.chain(["more faults", "other traffic"]).collect();
+    let left_out = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| name.to_string());
+    let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
+    left_out.extend(report.other_roles.iter().map(|role| format!("faults of {}", role.name())));
+    left_out.extend(report.other_topics.iter().map(|topic| format!("writes to {topic}")));
+    left_out.extend(["more faults", "other traffic"].map(String::from));
     writeln!(out, "Not tried: {}", left_out.join(", "))?;
     if let Some(found) = &report.found {
         writeln!(out)?;

@@ -10,7 +10,7 @@ use kafka_playground::question::{Choice, Texts};
 use kafka_playground::scene::inside::members::Glance;
 use kafka_playground::scene::metrics::Metric;
 use kafka_playground::scene::view::Counter;
-use kafka_playground::search::fault::Kind;
+use kafka_playground::search::fault::{Kind, Role};
 use kafka_playground::search::inquiry::News;
 use kafka_playground::search::odds::{Event, Plan};
 use kafka_playground::sim::{Micros, NodeId};
@@ -233,13 +233,26 @@ pub(crate) struct Asked {
     pub(crate) chosen: String,
     pub(crate) own: String,
     pub(crate) kinds: Vec<Kind>,
+    /// Who may fail, and the names of those among them who don't.
+    pub(crate) roles: Vec<Role>,
+    pub(crate) spared: Vec<String>,
+    /// Where producers write meanwhile, if not where they did last.
+    pub(crate) topic: Option<String>,
     /// At most so many in one run.
     pub(crate) faults: usize,
 }
 
 impl Default for Asked {
     fn default() -> Asked {
-        Asked { chosen: "nothing-lost".into(), own: "describe records answer=\"\"".into(), kinds: Kind::USUAL.to_vec(), faults: 2 }
+        Asked {
+            chosen: "nothing-lost".into(),
+            own: "describe records answer=\"\"".into(),
+            kinds: Kind::USUAL.to_vec(),
+            roles: vec![Role::Brokers],
+            spared: Vec::new(),
+            topic: None,
+            faults: 2,
+        }
     }
 }
 
@@ -254,6 +267,8 @@ impl Asked {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Search {
     Choose(Asked),
+    /// Leaves a node out, or takes it in again.
+    Spare(Rc<str>),
     Begin,
     /// Begins another search.
     Next(Asked),

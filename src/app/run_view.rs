@@ -8,6 +8,7 @@ use crate::app::stage::caption::Caption;
 use crate::app::stage::inside;
 use crate::app::stage::narration::Narration;
 use crate::app::stage::racks;
+use crate::app::stage::rings::Ring;
 use crate::app::stage::scene::{Manner, Scene};
 use crate::app::stage::space_time;
 use crate::app::stage::supposed::Supposed;
@@ -76,6 +77,8 @@ pub(crate) struct Overlay {
     pub(crate) supposed: Option<Rc<Supposed>>,
     /// What can be clicked as the answer of a question.
     pub(crate) targets: Option<Rc<Targets>>,
+    /// Who may fail in a search.
+    pub(crate) rings: Vec<Ring>,
     /// Another hint than the one for newcomers.
     pub(crate) hint: Option<Hint>,
     /// Another chain than that of what is selected.
@@ -223,7 +226,7 @@ impl RunView {
     }
 
     /// Whether something stands in the scene's place.
-    fn is_hidden(&self, open: &Open) -> bool {
+    pub(crate) fn is_hidden(&self, open: &Open) -> bool {
         open.main != MainView::Cluster || self.inside.opened().is_some() || self.racks.is_open()
     }
 
@@ -403,6 +406,7 @@ impl RunView {
                 why={self.chain()}
                 supposed={&self.overlay.supposed}
                 targets={&self.overlay.targets}
+                rings={self.overlay.rings.clone()}
                 hint={self.overlay.hint.unwrap_or_else(for_newcomers)}
                 canvas={&self.scene.canvas}
                 probe={&self.scene.probe}

@@ -1,8 +1,9 @@
 //! The faults that a search tries. Each strikes a node or a link, and ends after a while.
 
+use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
-use crate::world::command::{Command, NodeName};
-use crate::world::{FIRST_CLIENT, World};
+use crate::world::World;
+use crate::world::command::Command;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
@@ -52,6 +53,42 @@ impl Kind {
     }
 }
 
+/// Who can fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    Brokers,
+    /// Or ZooKeeper.
+    Controllers,
+    Clients,
+}
+
+impl Role {
+    pub const ALL: [Role; 3] = [Role::Brokers, Role::Controllers, Role::Clients];
+
+    /// What a question calls it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Role::Brokers => "brokers",
+            Role::Controllers => "controllers",
+            Role::Clients => "clients",
+        }
+    }
+
+    /// Its nodes. Of clients, only simulated ones that run.
+    pub fn nodes(self, world: &World) -> Vec<NodeId> {
+        match self {
+            Role::Brokers => world.brokers.keys().copied().map(NodeId).collect(),
+            Role::Controllers => {
+                world.controllers.keys().copied().map(NodeId).chain(world.zookeeper.is_some().then_some(ZOOKEEPER)).collect()
+            }
+            Role::Clients => {
+                world.clients.keys().copied().filter(|node| world.is_up(*node) && world.outside_client(*node).is_none()).collect()
+            }
+        }
+    }
+}
+
 /// A fault at a certain node or link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
@@ -59,8 +96,7 @@ pub struct Fault {
     /// Whom it strikes: a node, or the two ends of a link.
     pub nodes: Vec<NodeId>,
     pub begin: Command,
-    /// `None` if it never ends: nobody restarts a client that was killed.
-    pub end: Option<Command>,
+    pub end: Command,
 }
 
 /// The line of its command, such as `kill 1`.
@@ -97,15 +133,19 @@ impl Fault {
 
     fn of_node(world: &World, kind: Kind, id: NodeId) -> Option<Fault> {
         let node = || world.node_name(id);
-        let is_client = id.0 >= FIRST_CLIENT;
+        let client = world.clients.get(&id);
         let has_disk = world.brokers.contains_key(&id.0);
-        let start = || Some(Command::Start { node: node(), configs: Vec::new() }).filter(|_| !is_client);
+        let start = match client {
+            Some(client) => client.command()?,
+            None => Command::Start { node: node(), configs: Vec::new() },
+        };
         let (begin, end) = match kind {
-            Kind::Stop if !is_client => (Command::Stop { node: node() }, start()),
-            Kind::Pause => (Command::Pause { node: node() }, Some(Command::Resume { node: node() })),
-            Kind::Kill => (Command::Kill { node: node() }, start()),
-            Kind::PowerLoss if has_disk => (Command::PowerLoss { node: node(), keep: None }, start()),
-            Kind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start()),
+            Kind::Stop if client.is_some() => (Command::Close { client: world.name(id) }, start),
+            Kind::Stop => (Command::Stop { node: node() }, start),
+            Kind::Pause => (Command::Pause { node: node() }, Command::Resume { node: node() }),
+            Kind::Kill => (Command::Kill { node: node() }, start),
+            Kind::PowerLoss if has_disk => (Command::PowerLoss { node: node(), keep: None }, start),
+            Kind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start),
             _ => return None,
         };
         Some(Fault { kind, nodes: vec![id], begin, end })
@@ -121,35 +161,28 @@ impl Fault {
             let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
             (Command::Cut { from, to, one_way: kind == Kind::CutOneWay }, heal)
         };
-        Fault { kind, nodes: vec![a, b], begin, end: Some(end) }
+        Fault { kind, nodes: vec![a, b], begin, end }
     }
 
     /// The commands that make it happen now, for this long.
     pub fn commands(&self, lasts: Micros) -> impl Iterator<Item = Command> {
-        let end = self.end.clone().map(|command| Command::After { delay: lasts, command: Rc::new(command) });
-        [self.begin.clone()].into_iter().chain(end)
+        let end = Command::After { delay: lasts, command: Rc::new(self.end.clone()) };
+        [self.begin.clone(), end].into_iter()
     }
 }
 
 /// The nodes that these names stand for: single ones, or `brokers`, `controllers` and `clients`.
 pub(super) fn nodes(world: &World, names: &[String]) -> Result<Vec<NodeId>, String> {
+    let all = Role::ALL.map(|role| role.nodes(world)).concat();
+    let called = |node: &NodeId| world.node_name(*node).to_string();
     let mut found = Vec::new();
     for name in names {
-        let all = world.nodes();
-        let is_meant = |node: &NodeName| match (name.as_str(), node) {
-            ("brokers", NodeName::Node(id)) => world.brokers.contains_key(id),
-            ("controllers", NodeName::Node(id)) => world.controllers.contains_key(id),
-            ("controllers", NodeName::Zk) | ("clients", NodeName::Client(_)) => true,
-            _ => node.to_string() == *name,
-        };
-        let before = found.len();
-        found.extend(all.iter().filter(|node| is_meant(node)).filter_map(|node| match node {
-            NodeName::Node(id) => Some(NodeId(*id)),
-            NodeName::Client(name) => world.client(name),
-            NodeName::Zk => Some(crate::kafka::zookeeper::ZOOKEEPER),
-        }));
-        if found.len() == before {
-            let there: Vec<String> = all.iter().map(ToString::to_string).collect();
+        if let Some(role) = Role::ALL.iter().find(|role| role.name() == name) {
+            found.extend(role.nodes(world));
+        } else if let Some(node) = all.iter().find(|node| called(node) == *name || *world.name(**node) == **name) {
+            found.push(*node);
+        } else {
+            let there: Vec<String> = all.iter().map(called).collect();
             return Err(format!("found {name:?}, expected brokers, controllers, clients, or one of {}", there.join(", ")));
         }
     }

@@ -23,7 +23,7 @@ pub enum Task {
     Price(Question),
     Search(Question),
     /// Goes on with a search that was stopped.
-    Resume(Report),
+    Resume(Box<Report>),
     /// Counts so many runs of a plan from the end of a scenario on.
     Odds {
         scenario: String,
@@ -109,7 +109,7 @@ impl Inquiry {
         let (stage, search) = match task {
             Task::Price(question) => (Stage::Price, Search::new(Question { faults: 0, random: 0, ..question }, Share::ALL)?),
             Task::Search(question) => (Stage::Search, Search::new(question, Share::ALL)?),
-            Task::Resume(report) => (Stage::Search, Search::resume(report)?),
+            Task::Resume(report) => (Stage::Search, Search::resume(*report)?),
             Task::Odds { scenario, plan, runs } => return Ok(Inquiry::Odds(Box::new(Counting::new(&scenario, &plan, runs)?))),
         };
         let faults = Faults { stage, search, remedies: Vec::new(), tried: Vec::new(), again: None, is_random: false, wanted: None };

@@ -13,28 +13,26 @@ pub mod remedy;
 pub mod report;
 mod run;
 pub mod schedule;
+pub mod traffic;
 
-use crate::kafka::record::{TopicPartition, is_internal};
+use crate::kafka::record::TopicPartition;
 use crate::lab::player::Player;
 use crate::lab::runner::{self, LineError};
-use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId};
+use crate::sim::{EPOCH, Micros};
+use crate::world::World;
 use crate::world::account::{self, Account};
 use crate::world::act::Refusal;
-use crate::world::command::{Command, Promise, Send};
+use crate::world::command::{Command, Promise};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::grammar::{Expected, ParseError};
-use crate::world::{ProducerNode, World};
-use fault::Fault;
+use fault::{Fault, Role};
 use instants::{Instants, Square, order};
 use outline::Outline;
 use report::{Level, Question, Report, Share, Tally};
 use run::Run;
 use schedule::{Found, Schedule, Strike};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
-
-/// How far apart the two records are that a producer sends meanwhile: far enough for two batches, close enough for both to be in flight.
-const APART: Micros = 10 * MILLISECOND;
 
 /// Why there can be no search.
 #[derive(Clone, Debug, PartialEq)]
@@ -109,9 +107,12 @@ impl Search {
     /// What is wrong with the question.
     pub fn new(mut question: Question, share: Share) -> Result<Search, Wrong> {
         let base = world(&question.scenario)?;
-        let nodes = fault::nodes(&base, &question.nodes).map_err(Wrong::Nodes)?;
+        let mut nodes = fault::nodes(&base, &question.nodes).map_err(Wrong::Nodes)?;
+        let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
+        let other_roles = Role::ALL.into_iter().filter(|role| is_left_out(role.nodes(&base))).collect();
+        nodes.retain(|node| !question.spared.contains(&base.name(*node).to_string()));
         if question.meanwhile.is_empty() {
-            question.meanwhile = usual_traffic(&base).iter().map(ToString::to_string).collect();
+            question.meanwhile = traffic::usual(&base, question.topic.as_deref()).iter().map(ToString::to_string).collect();
         }
         let mut meanwhile = Vec::new();
         for line in &question.meanwhile {
@@ -139,6 +140,8 @@ impl Search {
             question,
             shares: vec![share],
             faults: faults.iter().map(ToString::to_string).collect(),
+            other_roles,
+            other_topics: traffic::other_topics(&base.world, &meanwhile),
             levels: vec![Level { faults: 0, cases: 1, tally: Tally::default(), is_done: false }],
             squares: Vec::new(),
             random: Tally::default(),
@@ -478,41 +481,4 @@ fn world(scenario: &str) -> Result<World, Wrong> {
 fn in_order(mut squares: Vec<(usize, Square)>) -> Vec<(usize, Square)> {
     squares.sort_by_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
     squares
-}
-
-/// Two records by each sender.
-fn usual_traffic(world: &World) -> Vec<Command> {
-    let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
-        let key = key_for(world, &topic, "a");
-        let send = |value: &str| {
-            let send = Send { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
-            Command::Send { producer: producer.clone(), send }
-        };
-        [send("a"), Command::After { delay: APART, command: Rc::new(send("b")) }]
-    };
-    senders(world).into_iter().flat_map(sends).collect()
-}
-
-/// The key that a record needs there: a compacted topic refuses those without one.
-fn key_for(world: &World, topic: &Rc<str>, key: &str) -> Option<Rc<str>> {
-    world.is_compacted(topic).then(|| key.into())
-}
-
-/// Those who write while faults strike: of the producers that run, the first with each `acks`, because others lose what these lose. Each goes on
-/// where it has sent its latest record, or begins with the first topic.
-pub fn senders(world: &World) -> Vec<(Rc<str>, TopicPartition)> {
-    let mut known = BTreeSet::new();
-    let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
-    let first = || world.metadata()?.topics.keys().find(|topic| !is_internal(topic)).map(|topic| TopicPartition::new(topic, 0));
-    let sends = |(node, producer): (&NodeId, &ProducerNode)| {
-        let latest = world.judge.sends(*node).next_back().map(|sent| sent.partition.clone());
-        latest.or_else(first).map(|partition| (producer.name.clone(), partition))
-    };
-    running.filter_map(sends).collect()
-}
-
-/// Whether faults can lose something: there are acknowledged records, or somebody will write.
-pub fn has_something_to_lose(world: &World) -> bool {
-    let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
-    !senders(world).is_empty() || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.judge.acknowledged(&partition) > 0)
 }

@@ -1,8 +1,9 @@
 //! "How likely is it?" Many runs of one plan, such as a rolling restart. In each, whoever carries it out is a little faster or slower. Some lose a
 //! record, and by when.
 
+use super::Wrong;
 use super::report::Share;
-use super::{Wrong, key_for, senders};
+use super::traffic::{key_for, senders};
 use crate::lab::routine::{OUTAGE, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
@@ -46,7 +47,7 @@ impl Plan {
             Event::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
             Event::RackOutage(rack) => Routine::rack_outage(world, rack, OUTAGE).then([Command::Wait { duration: OUTAGE }].into()),
         };
-        let senders = self.rate.into_iter().flat_map(|count| senders(world).into_iter().map(move |sender| (count, sender)));
+        let senders = self.rate.into_iter().flat_map(|count| senders(world, None).into_iter().map(move |sender| (count, sender)));
         let sends = senders.map(|(count, (producer, partition))| {
             let key = key_for(world, &partition.topic, "a,b,c,d");
             let send = Send { topic: partition.topic, partition: None, key, value: None, count: None };

@@ -1,6 +1,6 @@
 //! What a search has tried and found, as plain values. Those of several machines can be merged.
 
-use super::fault::Kind;
+use super::fault::{Kind, Role};
 use super::schedule::Found;
 use crate::sim::Micros;
 use crate::world::command::Promise;
@@ -17,12 +17,14 @@ pub struct Question {
     pub kinds: Vec<Kind>,
     /// Who may fail: names of nodes, or `brokers`, `controllers` and `clients`. Links between them may fail too.
     pub nodes: Vec<String>,
-    /// Faults that are left out, by their commands, such as `cut 1 2`.
+    /// What is left out: faults by their commands, such as `cut 1 2`, and nodes by their names, such as `broker-2`.
     pub spared: Vec<String>,
     /// How long each fault lasts.
     pub lasts: Option<Micros>,
     /// Commands that are given when the search begins. Without any, a producer sends two records.
     pub meanwhile: Vec<String>,
+    /// The topic of those two records, if not the one that the producer has written to last.
+    pub topic: Option<String>,
     /// How many faults there are at most in one run.
     pub faults: usize,
     /// How many random runs follow.
@@ -41,10 +43,11 @@ impl Question {
             scenario: scenario.to_owned(),
             promise: Promise::NothingLost.to_string(),
             kinds: Kind::USUAL.to_vec(),
-            nodes: vec!["brokers".to_owned()],
+            nodes: vec![Role::Brokers.name().to_owned()],
             spared: Vec::new(),
             lasts: None,
             meanwhile: Vec::new(),
+            topic: None,
             faults: 2,
             random: 0,
             every_step: false,
@@ -135,6 +138,10 @@ pub struct Report {
     pub shares: Vec<Share>,
     /// The faults by their commands.
     pub faults: Vec<String>,
+    /// Those of the cluster of whom none fails.
+    pub other_roles: Vec<Role>,
+    /// The topics that nobody writes to while faults strike.
+    pub other_topics: Vec<String>,
     pub levels: Vec<Level>,
     pub squares: Vec<Square>,
     pub random: Tally,

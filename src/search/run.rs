@@ -27,6 +27,8 @@ pub(super) struct Run {
     calm_at: Micros,
     /// How much was missing before the first fault.
     missing: usize,
+    /// How many consumers had nothing to read from then.
+    idle: usize,
     looked_at: Micros,
     /// The records that had no answer when it looked last.
     awaited: Option<Vec<RecordId>>,
@@ -35,8 +37,8 @@ pub(super) struct Run {
 impl Run {
     /// A run that begins now.
     pub(super) fn new(world: World, account: Option<Account>) -> Run {
-        let (now, missing) = (world.now, missing(&world));
-        Run { world, account, lasting: Vec::new(), busy_until: Vec::new(), calm_at: now, missing, looked_at: now, awaited: None }
+        let (now, missing, idle) = (world.now, missing(&world), idle(&world));
+        Run { world, account, lasting: Vec::new(), busy_until: Vec::new(), calm_at: now, missing, idle, looked_at: now, awaited: None }
     }
 
     /// Gives clients what they do meanwhile. An error comes with the index of the command.
@@ -110,7 +112,7 @@ impl Run {
         let open = unanswered(&self.world);
         let is_answered = self.awaited.as_ref().is_some_and(|awaited| !awaited.iter().any(|record| open.contains(record)));
         self.awaited = Some(open);
-        let is_read = self.account.as_ref().is_none_or(|account| !account.has_unread());
+        let is_read = self.account.as_ref().is_none_or(|account| !account.has_unread() && idle(&self.world) <= self.idle);
         (is_answered && is_read && missing(&self.world) <= self.missing) || now >= self.calm_at + AFTERWARDS
     }
 }
@@ -118,6 +120,11 @@ impl Run {
 fn unanswered(world: &World) -> Vec<RecordId> {
     let running = world.producers().filter(|(node, _)| world.is_up(**node));
     running.flat_map(|(node, _)| world.judge.sends(*node)).filter(|sent| !sent.is_answered()).map(|sent| sent.record).collect()
+}
+
+/// How many consumers have no position. One that was restarted waits for its group, and may then read again what it had read.
+fn idle(world: &World) -> usize {
+    world.consumers().filter(|(_, consumer)| consumer.client.positions().all(|(_, position)| position.known().is_none())).count()
 }
 
 /// How many nodes don't run and how many replicas are not in sync, and once more each partition that is offline.

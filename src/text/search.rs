@@ -3,9 +3,10 @@
 use super::promise::{promise, proof};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, clock, line_error, list, span};
+use crate::kafka::record::TopicPartition;
 use crate::lab::review::Review;
 use crate::search::Wrong;
-use crate::search::fault::Kind;
+use crate::search::fault::{Kind, Role};
 use crate::search::report::{Level, Square, Tally};
 use crate::search::schedule::Step;
 use crate::sim::Micros;
@@ -24,6 +25,36 @@ pub fn kind(lang: Lang, kind: Kind) -> &'static str {
         Kind::PowerLoss => lang.pick("power loss", "전원 꺼짐"),
         Kind::LoseDisk => lang.pick("lost disk", "디스크 유실"),
     }
+}
+
+/// Those who can fail.
+pub fn role(lang: Lang, role: Role) -> &'static str {
+    match role {
+        Role::Brokers => lang.pick("brokers", "브로커"),
+        Role::Controllers => lang.pick("controllers", "컨트롤러"),
+        Role::Clients => lang.pick("clients", "클라이언트"),
+    }
+}
+
+/// Faults of these nodes, as something that was not tried.
+pub fn faults_of(lang: Lang, who: &str) -> String {
+    say(lang, "faults of %0", "%0 장애", &[Arg::Text(&who)]).text()
+}
+
+/// Writes to a topic, as something that was not tried.
+pub fn writes_to(lang: Lang, topic: &str) -> String {
+    say(lang, "writes to %0", "%0에 쓰기", &[Arg::Text(&topic)]).text()
+}
+
+/// The same for topics that are too many to list.
+pub fn writes_to_more(lang: Lang, count: usize) -> String {
+    say(lang, "writes to %0 more topic|s…", "다른 토픽 %0개에 쓰기…", &[Arg::Text(&count)]).text()
+}
+
+/// What a producer does while faults strike.
+pub fn sends_meanwhile(lang: Lang, producer: &str, partition: &TopicPartition) -> Rich {
+    let args = [Arg::Name(&producer), Arg::Code(partition)];
+    say(lang, "Meanwhile, %0 sends two records to %1.", "그동안 %0|이 %1에 레코드 두 개를 보냅니다.", &args)
 }
 
 /// A number as people read it: `43,219`.

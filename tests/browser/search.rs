@@ -129,6 +129,24 @@ fn says_in_korean_that_no_run_lost_anything() -> Outcome {
 }
 
 #[test]
+fn who_is_left_out_is_named_and_searched_next() -> Outcome {
+    // Why: without the leader's faults nothing is lost, and nobody may take that for the whole answer.
+    let (browser, _site) = open_paused()?;
+    begin(&browser, "", "1")?;
+    open_search(&browser)?;
+    browser.click("document.querySelector('[data-ring=broker-1]')")?;
+    browser.click("one('button', 'Leave some out')")?;
+    browser.wait_for("return !one('checkbox', 'broker-1').checked && playground.state().brokers[1].running")?;
+    browser.click("one('input', '1 fault')?.closest('label')")?;
+    browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
+    verdict(&browser, "none")?;
+    browser.wait_for("return ['controllers', 'clients'].every((who) => one('button', `faults of ${who}`, one('list', 'Not tried')))")?;
+    browser.wait_for("return !one('button', 'faults of broker-1').disabled")?;
+    browser.click("one('button', 'faults of broker-1')")?;
+    verdict(&browser, "found").map(|_| ())
+}
+
+#[test]
 fn a_square_opens_its_run() -> Outcome {
     // Why: the grid shows how wide the danger is, and each of its runs is there to be watched.
     let (browser, _site) = open_paused()?;

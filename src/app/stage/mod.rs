@@ -16,6 +16,7 @@ pub(crate) mod producer_card;
 mod quorum;
 pub(crate) mod racks;
 mod replica;
+pub(crate) mod rings;
 mod rows;
 pub(crate) mod scene;
 pub(crate) mod space_time;
@@ -41,6 +42,7 @@ use outside_card::OutsideCard;
 use pieces::rect;
 use producer_card::ProducerCard;
 use racks::side::{SideView, side_name, side_of};
+use rings::{Ring, rings};
 use rows::Rack;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -77,6 +79,9 @@ pub(crate) struct StageProps {
     /// What can be clicked as the answer of a question.
     #[prop_or_default]
     pub(crate) targets: Option<Rc<Targets>>,
+    /// Who may fail in a search.
+    #[prop_or_default]
+    pub(crate) rings: Vec<Ring>,
     #[prop_or_default]
     pub(crate) hint: Hint,
     /// Which of two runs it shows, if another stands beside it.
@@ -223,6 +228,7 @@ impl Stage {
                 if let Some(of) = &props.targets {
                     { targets(ui, view, layout, &self.cast, of) }
                 }
+                { rings(ui, view, layout, &self.cast, &props.rings) }
                 { hints::hints(props, &self.cast) }
                 { hints::numbers(props, &self.cast) }
             </>

@@ -39,7 +39,8 @@ pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, cast: &Cast,
     html! { <g aria-hidden="true">{ for targets.things.iter().filter_map(frame) }</g> }
 }
 
-fn place(view: &ClusterView, layout: &Layout, cast: &Cast, thing: &Thing, about: Option<&TopicPartition>) -> Option<Rect> {
+/// Where a thing stands.
+pub(super) fn place(view: &ClusterView, layout: &Layout, cast: &Cast, thing: &Thing, about: Option<&TopicPartition>) -> Option<Rect> {
     let lane = |partition: &TopicPartition| layout.columns.get(cast.column(partition)?).map(|column| column.lane);
     match thing {
         Thing::Node(node) => match cast.end(*node)? {

@@ -7,7 +7,7 @@ use crate::kafka::clients::share_consumer::ShareConsumer;
 use crate::kafka::config::Scope;
 use crate::kafka::group::share::ShareGroup;
 use crate::sim::{Micros, NodeId};
-use crate::world::command::{Configs, Rate, Send, Subscription};
+use crate::world::command::{Command, Configs, Rate, Send, Subscription};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -70,6 +70,27 @@ impl ClientNode {
             ClientNode::Share(share) => Some((Scope::Consumer, &share.configs)),
             ClientNode::Outside(_) => None,
         }
+    }
+
+    /// The command that opens it as it is; `None` for a program outside.
+    pub fn command(&self) -> Option<Command> {
+        Some(match self {
+            ClientNode::Producer(of) => Command::Producer { producer: of.name.clone(), configs: of.configs.clone() },
+            ClientNode::Consumer(of) => Command::Consumer {
+                consumer: of.name.clone(),
+                subscription: of.subscription.clone(),
+                group: of.group.clone(),
+                process: of.process,
+                configs: of.configs.clone(),
+            },
+            ClientNode::Share(of) => Command::Share {
+                consumer: of.name.clone(),
+                topics: of.topics.clone(),
+                group: of.group.clone(),
+                configs: of.configs.clone(),
+            },
+            ClientNode::Outside(_) => return None,
+        })
     }
 
     /// The group that it is a member of, or commits for.

@@ -1,5 +1,6 @@
 //! "Can this lose my data?": a worker looks for the fewest and mildest faults that break a promise, while the page goes on.
 
+mod form;
 mod found;
 mod grid;
 pub(crate) mod odds;
@@ -12,17 +13,19 @@ use crate::app::act::{Act, Asked, RailPage, Search, Sheet, Time};
 use crate::app::browser::worker::Worker;
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
+use crate::app::stage::Hint;
 use crate::app::ui::{Ui, clock_at, renew};
+use form::FormView;
 use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::inquiry::{News, Price, Task, Tried, Wish};
+use kafka_playground::search::promise;
 use kafka_playground::search::report::{Question, Report};
 use kafka_playground::search::schedule::Found;
-use kafka_playground::search::{has_something_to_lose, promise};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::Lang;
 use kafka_playground::text::search::{level_is_done, nothing_found, wrong};
+use kafka_playground::text::{Lang, Rich, Word};
 use kafka_playground::world::command::{Command, Promise};
 use pace::Pace;
 use std::rc::Rc;
@@ -73,9 +76,17 @@ impl State {
                     self.worker = None;
                 }
             }
-            Search::Begin if self.search.is_none() => {
+            Search::Spare(name) => {
+                let mut asked = self.asked.clone();
+                match asked.spared.iter().position(|spared| **spared == **name) {
+                    Some(at) => _ = asked.spared.remove(at),
+                    None => asked.spared.push(name.to_string()),
+                }
+                self.act(&Search::Choose(asked), screen);
+            }
+            Search::Begin if self.search.is_none() && self.view.form.lacks.is_none() => {
                 let lab = &screen.run.session.borrow().player.lab;
-                self.begin(self.question(screen), clock_at(lab.now()), lab.applied(), screen);
+                self.begin(self.question(&lab.scenario_so_far()), clock_at(lab.now()), lab.applied(), screen);
             }
             Search::Begin => {}
             Search::Next(asked) => self.next(asked, screen),
@@ -102,10 +113,10 @@ impl State {
         self.worker.iter().for_each(|worker| worker.tell(&wish));
     }
 
-    fn question(&self, screen: &Screen) -> Question {
-        let Asked { kinds, faults, .. } = &self.asked;
-        let scenario = screen.run.session.borrow().player.lab.scenario_so_far();
-        Question { promise: self.asked.promise(), kinds: kinds.clone(), faults: *faults, ..Question::new(&scenario) }
+    fn question(&self, scenario: &str) -> Question {
+        let Asked { kinds, roles, spared, topic, faults, .. } = self.asked.clone();
+        let nodes = roles.iter().map(|role| role.name().to_owned()).collect();
+        Question { promise: self.asked.promise(), kinds, nodes, spared, topic, faults, ..Question::new(scenario) }
     }
 
     fn start(&mut self, task: &Task, screen: &Screen) {
@@ -137,15 +148,14 @@ impl State {
     fn next(&mut self, asked: &Asked, screen: &Screen) {
         let Some(Begun { at, commands, report: Some(report), .. }) = self.search.take() else { return };
         self.asked = asked.clone();
-        let question = Question { kinds: asked.kinds.clone(), faults: asked.faults, random: 0, ..report.question.clone() };
-        self.begin(question, at, commands, screen);
+        self.begin(self.question(&report.question.scenario), at, commands, screen);
     }
 
     /// Goes on where it was stopped, with so many random runs in the end if there were to be none.
     fn go_on(&mut self, random: usize, screen: &Screen) {
         let Some(mut report) = self.search.as_ref().and_then(|begun| Some(Report::clone(begun.report.as_ref()?))) else { return };
         report.question.random = report.question.random.max(random);
-        self.start(&Task::Resume(report), screen);
+        self.start(&Task::Resume(Box::new(report)), screen);
         if let Some(begun) = &mut self.search {
             (begun.goes_on, begun.has_broken_off, begun.pace) = (true, self.worker.is_none(), Pace::default());
         }
@@ -203,19 +213,24 @@ impl State {
                     self.price = None;
                 }
                 if self.price.is_none() && self.worker.is_none() && self.refused.is_none() {
-                    let question = self.question(screen);
+                    let question = self.question(&screen.run.session.borrow().player.lab.scenario_so_far());
                     self.start(&Task::Price(question), screen);
                 }
             }
             None => (self.worker, self.price) = (None, None),
         }
-        let view = SearchView {
-            asked: self.asked.clone(),
-            refused: self.refused.as_ref().map(|why| why[usize::from(screen.ui.lang == Lang::Ko)].clone().into()),
-            price: self.price.clone(),
-            is_empty: is_open && !has_something_to_lose(screen.run.session.borrow().player.lab.world()),
-            answer: self.search.as_ref().map(Begun::answer),
-        };
+        let (lang, run) = (screen.ui.lang, &mut screen.run);
+        let mut form = FormView::default();
+        if is_open && self.search.is_none() {
+            let refused = self.refused.as_ref().map(|why| why[usize::from(lang == Lang::Ko)].clone().into());
+            form = FormView::new(run.session.borrow().player.lab.world(), &self.asked, refused, self.price.clone());
+        }
+        run.overlay.rings.clone_from(&form.nodes);
+        if !form.nodes.is_empty() && !run.is_hidden(&screen.open) {
+            run.narration.say(Rich::plain(Word::RingsMayFail.of(lang)), Rich::plain(Word::RingsLeaveOut.of(lang)));
+            (run.narration.why, run.overlay.hint) = (None, Some(Hint::None));
+        }
+        let view = SearchView { asked: self.asked.clone(), form, answer: self.search.as_ref().map(Begun::answer) };
         renew(&mut self.view, view);
     }
 

@@ -1,39 +1,32 @@
-//! The panel "Can this lose my data?": the question with its price, how far the search is, and the answer.
+//! The panel "Can this lose my data?": how far the search is, and the answer.
 
+use super::form::{FormView, ask};
 use super::found::FoundView;
 use super::grid::grid;
 use crate::app::act::{Act, Asked, RailPage, Search};
 use crate::app::stage::why::row_to;
-use crate::app::ui::{Fields, Ui, ViewProps, icon, rich};
+use crate::app::ui::{Ui, ViewProps, icon, rich};
 use kafka_playground::search::fault::Kind;
-use kafka_playground::search::inquiry::{MOST_FAULTS, Price, Tried};
-use kafka_playground::search::promise;
+use kafka_playground::search::inquiry::Tried;
 use kafka_playground::search::report::{Level, Report};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::promise::promise as sentence;
 use kafka_playground::text::search::{
-    about, at_most, at_random, breaks_already, faults, instants, kind, left, level, nothing_found, outcome_of, rests_on, since,
-    tried_faults, up_to,
+    at_random, breaks_already, faults, faults_of, instants, kind, left, level, nothing_found, outcome_of, rests_on, role, since,
+    tried_faults, up_to, writes_to, writes_to_more,
 };
-use kafka_playground::text::{Word, clock};
+use kafka_playground::text::{Word, clock, list};
 use kafka_playground::world::command::Promise;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
-/// The promises to choose from, as they stand behind `promise`.
-const PROMISES: [&str; 6] = ["nothing-lost", "nothing-read-lost", "stored-once", "key-order", "read-once", "online-within 30s"];
+/// So many topics that were not tried have a button each.
+const TOPICS: usize = 6;
 
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct SearchView {
     pub(super) asked: Asked,
-    /// Why it can't be asked like this.
-    pub(super) refused: Option<AttrValue>,
-    /// What it would take; `None` until that is known.
-    pub(super) price: Option<Price>,
-    /// Nobody writes, and nothing was written.
-    pub(super) is_empty: bool,
+    pub(super) form: FormView,
     pub(super) answer: Option<Answer>,
 }
 
@@ -62,7 +55,7 @@ pub(super) fn Panel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     html! {
         <section class="panel search">
             { ui.title(Word::CanItLose, Html::default()) }
-            { view.answer.as_ref().map_or_else(|| ask(ui, view, &form), |answer| answered(ui, &view.asked, answer)) }
+            { view.answer.as_ref().map_or_else(|| ask(ui, &view.asked, &view.form, &form), |answer| answered(ui, &view.asked, answer)) }
             <div class="search-odds">
                 <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Odds))}>{ ui.say(Word::HowLikely) }</button>
                 <p class="dim">{ ui.say(Word::HowLikelyWhy) }</p>
@@ -81,86 +74,6 @@ pub(super) fn Entry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
         </section>
     }
 }
-
-// ---- the question
-
-fn ask(ui: &Ui, view: &SearchView, form: &NodeRef) -> Html {
-    let SearchView { asked, refused, price, is_empty, .. } = view;
-    let oninput = {
-        let form = form.clone();
-        ui.act_of(move |_: InputEvent| Some(Act::Search(Search::Choose(read(&Fields::of(form.cast::<HtmlFormElement>()?)?)))))
-    };
-    let promised = |line: &&'static str| {
-        let words = promise(&format!("promise {line}")).map(|promise| sentence(ui.lang, &promise)).unwrap_or_default();
-        html! {
-            <label class="search-promise"><input type="radio" name="promise" value={*line} checked={asked.chosen == *line} />{ rich(&words) }</label>
-        }
-    };
-    let fails = |(name, of): &(&'static str, Kind)| {
-        html! { <label><input type="checkbox" name={*name} checked={asked.kinds.contains(of)} />{ kind(ui.lang, *of) }</label> }
-    };
-    let many = |count: usize| {
-        let price = price.as_ref().and_then(|price| Some((*price.cases.get(count - 1)?, price.each)));
-        html! {
-            <label>
-                <input type="radio" class="visually-hidden" name="faults" value={count.to_string()} checked={asked.faults == count} />
-                <b>{ faults(ui.lang, count) }</b>
-                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| about(ui.lang, count)) }</span>
-                <span class="num">{ price.map(|(count, each)| at_most(ui.lang, each.saturating_mul(count as Micros))) }</span>
-            </label>
-        }
-    };
-    let is_own = asked.chosen.is_empty();
-    html! {
-        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Search(Search::Begin)))}>
-            <p>{ ui.say(Word::CanItLoseLead) }</p>
-            <fieldset>
-                <legend>{ ui.say(Word::WhatMustHold) }</legend>
-                { for PROMISES.iter().map(promised) }
-                <label class="search-promise"><input type="radio" name="promise" value="" checked={is_own} />{ ui.say(Word::OwnPromise) }</label>
-                <input
-                    name="own"
-                    class="mono"
-                    hidden={!is_own}
-                    autocomplete="off"
-                    autocapitalize="off"
-                    spellcheck="false"
-                    aria-label={ui.say(Word::OwnPromise)}
-                    aria-invalid={refused.is_some().then_some("true")}
-                    aria-describedby={refused.is_some().then_some("search-refused")}
-                    ~defaultValue={asked.own.clone()}
-                />
-            </fieldset>
-            if let Some(refused) = refused {
-                <p id="search-refused" class="bad" role="alert">{ refused }</p>
-            }
-            <fieldset class="search-kinds">
-                <legend>{ ui.say(Word::WhichFaults) }</legend>
-                { for Kind::ALL.iter().map(fails) }
-            </fieldset>
-            <fieldset class="search-many">
-                <legend>{ ui.say(Word::HowManyFaults) }</legend>
-                { for (1..=MOST_FAULTS).map(many) }
-            </fieldset>
-            if *is_empty {
-                <p class="bad">{ ui.say(Word::NothingToLose) }</p>
-                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Add))}>{ ui.say(Word::AddProducer) }{ "…" }</button>
-            }
-            <button class="button is-primary" disabled={*is_empty}>{ ui.say(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
-        </form>
-    }
-}
-
-fn read(fields: &Fields) -> Asked {
-    Asked {
-        chosen: fields.text("promise"),
-        own: fields.text("own"),
-        kinds: Kind::ALL.into_iter().filter(|(name, _)| !fields.text(name).is_empty()).map(|(_, kind)| kind).collect(),
-        faults: fields.number("faults").unwrap_or(1) as usize,
-    }
-}
-
-// ---- the answer
 
 fn headline(ui: &Ui, answer: &Answer) -> String {
     let is_broken = answer.report.as_ref().and_then(|report| report.levels.last()).is_some_and(|level| level.tally.broken > 0);
@@ -201,6 +114,9 @@ fn answered(ui: &Ui, asked: &Asked, answer: &Answer) -> Html {
                 <p class="bad" role="alert">{ ui.say(Word::SearchBrokeOff) }</p>
             }
             { buttons(ui, answer) }
+            if let Some(report) = report.filter(|_| *is_done || found.is_some()) {
+                { covered(ui, asked, report, *goes_on) }
+            }
             if let Some(report) = report.filter(|report| has_grid(report)) {
                 <h3>{ ui.say(Word::EveryFault) }</h3>
                 { grid(ui, promise, report) }
@@ -208,9 +124,6 @@ fn answered(ui: &Ui, asked: &Asked, answer: &Answer) -> Html {
                     <i data-outcome="broken" />{ ui.say(Word::Breaks) }<i data-outcome="kept" />{ ui.say(Word::Holds) }
                     <i data-outcome="open" />{ ui.say(Word::NotYetTried) }
                 </p>
-                if *is_done && found.is_none() {
-                    { covered(ui, asked, report, *goes_on) }
-                }
             }
         </>
     }
@@ -323,6 +236,8 @@ fn buttons(ui: &Ui, answer: &Answer) -> Html {
 /// What the verdict rests on, and what it says nothing about.
 fn covered(ui: &Ui, asked: &Asked, report: &Report, goes_on: bool) -> Html {
     let question = &report.question;
+    // It ends with the first level that breaks the promise.
+    let most = report.levels.last().map_or(0, |level| level.faults);
     let times: BTreeSet<Micros> = report.squares.iter().map(|square| square.at).collect();
     let ends = [times.first(), times.last()].map(|at| clock(at.copied().unwrap_or_default()));
     let pair = |word: Word, value: Html| html! { <div><dt>{ ui.say(word) }</dt><dd>{ value }</dd></div> };
@@ -330,7 +245,7 @@ fn covered(ui: &Ui, asked: &Asked, report: &Report, goes_on: bool) -> Html {
         html! { <li><button type="button" class="button" disabled={goes_on} onclick={ui.act(Act::Search(act))}>{ words }</button></li> }
     };
     let more = |change: &dyn Fn(&mut Asked)| {
-        let mut more = Asked { kinds: question.kinds.clone(), faults: question.faults, ..asked.clone() };
+        let mut more = asked.clone();
         change(&mut more);
         Search::Next(more)
     };
@@ -344,16 +259,31 @@ fn covered(ui: &Ui, asked: &Asked, report: &Report, goes_on: bool) -> Html {
             <h3>{ ui.say(Word::Tried) }</h3>
             <dl class="search-tried">
                 { pair(Word::SearchFaults, html! { tried_faults(ui.lang, &question.kinds, question.lasts.unwrap_or_default()) }) }
-                { pair(Word::SearchMany, html! { up_to(ui.lang, question.faults) }) }
+                { pair(Word::SearchWho, html! { list(asked.roles.iter().map(|of| role(ui.lang, *of))) }) }
+                { pair(Word::SearchMany, html! { up_to(ui.lang, most) }) }
                 { pair(Word::SearchWhen, html! { instants(ui.lang, times.len(), [&ends[0], &ends[1]]) }) }
                 { pair(Word::SearchMeanwhile, meanwhile) }
             </dl>
             <h3>{ ui.say(Word::NotTried) }</h3>
             <ul class="search-next" aria-label={ui.say(Word::NotTried)}>
                 { for others.map(|(_, of)| next(kind(ui.lang, *of).to_owned(), more(&|asked| asked.kinds.push(*of)))) }
-                { next(faults(ui.lang, question.faults + 1), more(&|asked| asked.faults += 1)) }
-                if report.random.run == 0 {
-                    { next(ui.say(Word::MoreAtRandom).to_owned(), Search::AtRandom) }
+                for of in &report.other_roles {
+                    { next(faults_of(ui.lang, role(ui.lang, *of)), more(&|asked| asked.roles.push(*of))) }
+                }
+                if !question.spared.is_empty() {
+                    { next(faults_of(ui.lang, &list(&question.spared)), more(&|asked| asked.spared.clear())) }
+                }
+                for topic in report.other_topics.iter().take(TOPICS) {
+                    { next(writes_to(ui.lang, topic), more(&|asked| asked.topic = Some(topic.clone()))) }
+                }
+                if report.other_topics.len() > TOPICS {
+                    { next(writes_to_more(ui.lang, report.other_topics.len() - TOPICS), Search::AskAgain) }
+                }
+                if report.found.is_none() {
+                    { next(faults(ui.lang, most + 1), more(&|asked| asked.faults += 1)) }
+                    if report.random.run == 0 {
+                        { next(ui.say(Word::MoreAtRandom).to_owned(), Search::AtRandom) }
+                    }
                 }
             </ul>
             <p class="dim">{ ui.say(Word::NotTriedWhy) }</p>

@@ -2,12 +2,12 @@
 
 use crate::app::act::ConfigOf;
 use crate::app::screen::Screen;
-use kafka_playground::kafka::config::{self, Configs, Scope, Update};
+use kafka_playground::kafka::config::{self, Scope, Update};
 use kafka_playground::lab::player::LineError;
 use kafka_playground::lab::routine::Routine;
-use kafka_playground::world::World;
 use kafka_playground::world::act::Refusal;
 use kafka_playground::world::command::{Command, ConfigResource};
+use kafka_playground::world::{ClientNode, World};
 use std::rc::Rc;
 
 /// Changes a configuration, unless its value can't be one: a client would be closed, and could not be opened again.
@@ -40,36 +40,20 @@ pub(super) fn is_static(name: &str) -> bool {
 /// Closes a client if it is open, and opens it with one configuration changed; an empty value takes the configuration back.
 fn reopen(world: &World, client: &Rc<str>, name: &Rc<str>, value: &Rc<str>) -> Vec<Command> {
     let Some(node) = world.client(client) else { return Vec::new() };
-    let changed = |configs: &Configs| -> Configs {
-        let others = configs.iter().filter(|(other, _)| other != name).cloned();
-        // A consumer's group is an option of its own.
-        others.chain((!value.is_empty() && &**name != "group.id").then(|| (name.clone(), value.clone()))).collect()
-    };
-    let moved_to = Some(value).filter(|value| &**name == "group.id" && !value.is_empty()).cloned();
-    let mut commands = Vec::new();
-    if world.is_up(node) {
-        commands.push(Command::Close { client: client.clone() });
+    let Some(mut open) = world.clients.get(&node).and_then(ClientNode::command) else { return Vec::new() };
+    // A consumer's group is an option of its own.
+    let is_group = &**name == "group.id";
+    match &mut open {
+        Command::Consumer { group, .. } if is_group && !value.is_empty() => *group = Some(value.clone()),
+        Command::Share { group, .. } if is_group && !value.is_empty() => *group = value.clone(),
+        _ => {}
     }
-    if let Some(producer) = world.producer(node) {
-        commands.push(Command::Producer { producer: client.clone(), configs: changed(&producer.configs) });
-        if let Some(stream) = &producer.rate {
-            commands.push(Command::Rate { producer: client.clone(), rate: stream.rate, send: stream.send.clone() });
-        }
-    } else if let Some(consumer) = world.consumer(node) {
-        commands.push(Command::Consumer {
-            consumer: client.clone(),
-            subscription: consumer.subscription.clone(),
-            group: moved_to.or_else(|| consumer.group.clone()),
-            process: consumer.process,
-            configs: changed(&consumer.configs),
-        });
-    } else if let Some(share) = world.share_consumer(node) {
-        commands.push(Command::Share {
-            consumer: client.clone(),
-            topics: share.topics.clone(),
-            group: moved_to.unwrap_or_else(|| share.group.clone()),
-            configs: changed(&share.configs),
-        });
+    if let Command::Producer { configs, .. } | Command::Consumer { configs, .. } | Command::Share { configs, .. } = &mut open {
+        configs.retain(|(other, _)| other != name);
+        configs.extend((!value.is_empty() && !is_group).then(|| (name.clone(), value.clone())));
     }
-    commands
+    let close = world.is_up(node).then(|| Command::Close { client: client.clone() });
+    let stream = world.producer(node).and_then(|producer| producer.rate.as_ref());
+    let rate = stream.map(|stream| Command::Rate { producer: client.clone(), rate: stream.rate, send: stream.send.clone() });
+    close.into_iter().chain([open]).chain(rate).collect()
 }

@@ -18,7 +18,7 @@ use kafka_playground::search::counting::Count;
 use kafka_playground::search::inquiry::{News, Task, Wish};
 use kafka_playground::search::odds::{Event, Outcome, Plan};
 use kafka_playground::search::schedule::Found;
-use kafka_playground::search::senders;
+use kafka_playground::search::traffic::senders;
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{chart, decided_here, decided_now, result, run_name};
@@ -282,7 +282,7 @@ impl FoundRun {
 
 /// How many of the runs had lost a record by when, as far as the run on the screen goes.
 fn names(world: &World) -> Rc<str> {
-    senders(world).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
+    senders(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
 }
 
 fn over_time(lang: Lang, count: &Count, axis: &Axis, [now, end]: [Micros; 2], mark: Option<(Micros, String)>) -> ChartView {

@@ -1,0 +1,166 @@
+//! The question of a search, with its price: what must hold, what may fail, and how often.
+
+use crate::app::act::{Act, Asked, RailPage, Search};
+use crate::app::stage::rings::Ring;
+use crate::app::ui::{Fields, Ui, rich};
+use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::search::fault::{Kind, Role};
+use kafka_playground::search::inquiry::{MOST_FAULTS, Price};
+use kafka_playground::search::promise;
+use kafka_playground::search::traffic::{has_something_to_lose, senders, topics};
+use kafka_playground::sim::Micros;
+use kafka_playground::text::Word;
+use kafka_playground::text::promise::promise as sentence;
+use kafka_playground::text::search::{about, at_most, faults, kind, role, sends_meanwhile};
+use kafka_playground::world::World;
+use std::rc::Rc;
+use web_sys::HtmlFormElement;
+use yew::prelude::*;
+
+/// The promises to choose from, as they stand behind `promise`.
+const PROMISES: [&str; 6] = ["nothing-lost", "nothing-read-lost", "stored-once", "key-order", "read-once", "online-within 30s"];
+
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct FormView {
+    /// Why it can't be asked like this.
+    refused: Option<AttrValue>,
+    /// What it would take; `None` until that is known.
+    price: Option<Price>,
+    /// Why nothing could be found, and what to add.
+    pub(super) lacks: Option<(Word, Word)>,
+    pub(super) nodes: Vec<Ring>,
+    topics: Vec<Rc<str>>,
+    senders: Vec<(Rc<str>, TopicPartition)>,
+}
+
+impl FormView {
+    pub(super) fn new(world: &World, asked: &Asked, refused: Option<AttrValue>, price: Option<Price>) -> FormView {
+        let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
+        let lacks = if !has_something_to_lose(world) {
+            Some((Word::NothingToLose, Word::AddProducer))
+        } else if !has_readers && promise(&asked.promise()).is_ok_and(|promise| promise.needs_readers()) {
+            Some((Word::NobodyReads, Word::AddConsumer))
+        } else {
+            None
+        };
+        let ring = |node| {
+            let name = world.name(node);
+            Ring { node, is_spared: asked.spared.iter().any(|spared| **spared == *name), name }
+        };
+        FormView {
+            refused,
+            price,
+            lacks,
+            nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).map(ring).collect(),
+            topics: topics(world).cloned().collect(),
+            senders: senders(world, asked.topic.as_deref()),
+        }
+    }
+}
+
+pub(super) fn ask(ui: &Ui, asked: &Asked, view: &FormView, form: &NodeRef) -> Html {
+    let FormView { refused, price, lacks, nodes, topics, senders } = view;
+    let oninput = {
+        let (form, nodes) = (form.clone(), nodes.clone());
+        ui.act_of(move |_: InputEvent| Some(Act::Search(Search::Choose(read(&Fields::of(form.cast::<HtmlFormElement>()?)?, &nodes)))))
+    };
+    let promised = |line: &&'static str| {
+        let words = promise(&format!("promise {line}")).map(|promise| sentence(ui.lang, &promise)).unwrap_or_default();
+        html! {
+            <label class="search-promise"><input type="radio" name="promise" value={*line} checked={asked.chosen == *line} />{ rich(&words) }</label>
+        }
+    };
+    let fails = |(name, of): &(&'static str, Kind)| {
+        html! { <label><input type="checkbox" name={*name} checked={asked.kinds.contains(of)} />{ kind(ui.lang, *of) }</label> }
+    };
+    let many = |count: usize| {
+        let price = price.as_ref().and_then(|price| Some((*price.cases.get(count - 1)?, price.each)));
+        html! {
+            <label>
+                <input type="radio" class="visually-hidden" name="faults" value={count.to_string()} checked={asked.faults == count} />
+                <b>{ faults(ui.lang, count) }</b>
+                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| about(ui.lang, count)) }</span>
+                <span class="num">{ price.map(|(count, each)| at_most(ui.lang, each.saturating_mul(count as Micros))) }</span>
+            </label>
+        }
+    };
+    let is_own = asked.chosen.is_empty();
+    html! {
+        <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Search(Search::Begin)))}>
+            <p>{ ui.say(Word::CanItLoseLead) }</p>
+            <fieldset>
+                <legend>{ ui.say(Word::WhatMustHold) }</legend>
+                { for PROMISES.iter().map(promised) }
+                <label class="search-promise"><input type="radio" name="promise" value="" checked={is_own} />{ ui.say(Word::OwnPromise) }</label>
+                <input
+                    name="own"
+                    class="mono"
+                    hidden={!is_own}
+                    autocomplete="off"
+                    autocapitalize="off"
+                    spellcheck="false"
+                    aria-label={ui.say(Word::OwnPromise)}
+                    aria-invalid={refused.is_some().then_some("true")}
+                    aria-describedby={refused.is_some().then_some("search-refused")}
+                    ~defaultValue={asked.own.clone()}
+                />
+            </fieldset>
+            if let Some(refused) = refused {
+                <p id="search-refused" class="bad" role="alert">{ refused }</p>
+            }
+            <fieldset class="search-kinds">
+                <legend>{ ui.say(Word::WhichFaults) }</legend>
+                { for Kind::ALL.iter().map(fails) }
+            </fieldset>
+            <fieldset class="search-roles">
+                <legend>{ ui.say(Word::WhoMayFail) }</legend>
+                for of in Role::ALL {
+                    <label><input type="checkbox" name={of.name()} checked={asked.roles.contains(&of)} />{ role(ui.lang, of) }</label>
+                }
+            </fieldset>
+            <details>
+                <summary>{ ui.say(Word::LeaveSomeOut) }</summary>
+                <div class="search-kinds">
+                    for Ring { name, is_spared, .. } in nodes {
+                        <label key={name.clone()}><input type="checkbox" name={format!("node {name}")} checked={!is_spared} />{ &**name }</label>
+                    }
+                </div>
+            </details>
+            if topics.len() > 1 {
+                <label class="search-topic">
+                    { ui.say(Word::WhichTopic) }
+                    <select name="topic">
+                        <option value="" selected={asked.topic.is_none()}>{ ui.say(Word::UsualTopic) }</option>
+                        for topic in topics {
+                            <option value={topic.to_string()} selected={asked.topic.as_deref() == Some(topic)}>{ &**topic }</option>
+                        }
+                    </select>
+                </label>
+            }
+            <fieldset class="search-many">
+                <legend>{ ui.say(Word::HowManyFaults) }</legend>
+                { for (1..=MOST_FAULTS).map(many) }
+            </fieldset>
+            if let Some((why, add)) = lacks {
+                <p class="bad">{ ui.say(*why) }</p>
+                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Add))}>{ ui.say(*add) }{ "…" }</button>
+            }
+            <button class="button is-primary" disabled={lacks.is_some()}>{ ui.say(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
+            for (producer, partition) in senders {
+                <p class="dim">{ rich(&sends_meanwhile(ui.lang, producer, partition)) }</p>
+            }
+        </form>
+    }
+}
+
+fn read(fields: &Fields, nodes: &[Ring]) -> Asked {
+    Asked {
+        chosen: fields.text("promise"),
+        own: fields.text("own"),
+        kinds: Kind::ALL.into_iter().filter(|(name, _)| !fields.text(name).is_empty()).map(|(_, kind)| kind).collect(),
+        roles: Role::ALL.into_iter().filter(|role| fields.given(role.name()).is_some()).collect(),
+        spared: nodes.iter().map(|ring| ring.name.to_string()).filter(|name| fields.given(&format!("node {name}")).is_none()).collect(),
+        topic: fields.given("topic").map(|topic| topic.to_string()),
+        faults: fields.number("faults").unwrap_or(1) as usize,
+    }
+}

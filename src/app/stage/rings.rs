@@ -1,0 +1,40 @@
+//! Dashed rings on the nodes that may fail in a search. A click leaves one out.
+
+use super::targets::place;
+use crate::app::act::{Act, Search};
+use crate::app::ui::Ui;
+use kafka_playground::question::Thing;
+use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::layout::{End, Layout, Zoom};
+use kafka_playground::scene::path::n;
+use kafka_playground::scene::view::ClusterView;
+use kafka_playground::sim::NodeId;
+use std::rc::Rc;
+use yew::prelude::*;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Ring {
+    pub(crate) node: NodeId,
+    pub(crate) name: Rc<str>,
+    pub(crate) is_spared: bool,
+}
+
+/// The rings; the search's form offers the same to keyboard and screen reader.
+pub(crate) fn rings(ui: &Ui, view: &ClusterView, layout: &Layout, cast: &Cast, rings: &[Ring]) -> Html {
+    let ring = |Ring { node, name, is_spared }: &Ring| {
+        let (at, power) = (place(view, layout, cast, &Thing::Node(*node), None)?, layout.anatomy.power);
+        let (x, y, radius) = match cast.end(*node)? {
+            End::Broker(_) if layout.zoom <= Zoom::Bars && power.w > 0.0 => (at.x + power.middle_x(), at.y + power.middle_y(), 20.0),
+            End::Broker(_) => (at.x, at.middle_y(), (at.h / 2.0).min(12.0)),
+            _ => (at.right() - 2.0, at.y + 2.0, 12.0),
+        };
+        let act = Act::Search(Search::Spare(name.clone()));
+        let onclick = ui.act_of(move |event: MouseEvent| {
+            event.stop_propagation();
+            Some(act.clone())
+        });
+        let class = classes!("fault-ring", is_spared.then_some("is-spared"));
+        Some(html! { <circle {class} data-ring={name.clone()} cx={n(x)} cy={n(y)} r={n(radius)} {onclick} /> })
+    };
+    html! { <g aria-hidden="true">{ for rings.iter().filter_map(ring) }</g> }
+}

@@ -1,0 +1,77 @@
+//! What clients write while faults strike. Where nobody writes, "no loss found" says little.
+
+use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::record::{TopicPartition, is_internal};
+use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::world::command::{Command, Send};
+use crate::world::{ProducerNode, World};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// How far apart the two records are that a producer sends meanwhile: far enough for two batches, close enough for both to be in flight.
+const APART: Micros = 10 * MILLISECOND;
+
+/// Two records by each sender.
+pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
+    let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
+        let key = key_for(world, &topic, "a");
+        let send = |value: &str| {
+            let send = Send { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
+            Command::Send { producer: producer.clone(), send }
+        };
+        [send("a"), Command::After { delay: APART, command: Rc::new(send("b")) }]
+    };
+    senders(world, topic).into_iter().flat_map(sends).collect()
+}
+
+/// The key that a record needs there: a compacted topic refuses those without one.
+pub(super) fn key_for(world: &World, topic: &Rc<str>, key: &str) -> Option<Rc<str>> {
+    world.is_compacted(topic).then(|| key.into())
+}
+
+/// Those who write while faults strike: of the producers that run, the first with each `acks`, because others lose what these lose. Unless a topic
+/// is chosen, each goes on where it has sent its latest record, or begins with the first topic.
+pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, TopicPartition)> {
+    let mut known = BTreeSet::new();
+    let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
+    let first = || weakest(world, topics(world).next()?);
+    let sends = |(node, producer): (&NodeId, &ProducerNode)| {
+        let latest = world.judge.sends(*node).next_back().map(|sent| sent.partition.clone());
+        topic.and_then(|topic| weakest(world, topic)).or(latest).or_else(first).map(|partition| (producer.name.clone(), partition))
+    };
+    running.filter_map(sends).collect()
+}
+
+/// Whether faults can lose something: there are acknowledged records, or somebody will write.
+pub fn has_something_to_lose(world: &World) -> bool {
+    let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
+    !senders(world, None).is_empty()
+        || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.judge.acknowledged(&partition) > 0)
+}
+
+/// The topics of applications.
+pub fn topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
+    world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
+}
+
+/// The partition of a topic with the fewest replicas in sync, of those that have a leader.
+fn weakest(world: &World, topic: &str) -> Option<TopicPartition> {
+    let (topic, of) = world.metadata()?.topics.iter().find(|(name, _)| ***name == *topic)?;
+    let (index, _) = (0..).zip(&of.partitions).min_by_key(|(_, partition)| (partition.leader == NO_LEADER, partition.isr.len()))?;
+    Some(TopicPartition::new(topic, index))
+}
+
+/// The topics that none of these commands writes to, and no steady stream.
+pub(super) fn other_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
+    let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
+    let sends: Vec<&Send> = meanwhile.iter().filter_map(send_of).chain(streams).collect();
+    topics(world).filter(|topic| sends.iter().all(|send| send.topic != **topic)).map(ToString::to_string).collect()
+}
+
+fn send_of(command: &Command) -> Option<&Send> {
+    match command {
+        Command::Send { send, .. } | Command::Produce { send, .. } | Command::Rate { send, .. } => Some(send),
+        Command::After { command, .. } => send_of(command),
+        _ => None,
+    }
+}
