@@ -1,6 +1,7 @@
 //! `cargo xtask`: builds, serves and tests Kafka Playground, and records the answers of real Kafka clusters.
 #![allow(clippy::disallowed_methods)] // Only the core must not read the clock.
 
+mod bench_search;
 mod build;
 mod clients;
 #[allow(dead_code)] // the browser tests use the rest
@@ -31,6 +32,7 @@ cargo xtask clients --page                                       break the clust
 cargo xtask mutants [NAME...]                                    see whether the search finds what is lost without a rule of replication
 cargo xtask shot [--out FOLDER]                                  take screenshots of dist/ in every size, language and theme
 cargo xtask bench-page                                           measure the page's frames with many messages in flight
+cargo xtask bench-search                                         measure the search natively and in a worker, beside a Stateright model
 cargo xtask record FILE...                                       run scenarios on a real Kafka cluster and write its answers into them
 ";
 
@@ -105,6 +107,7 @@ fn run(given: &[String]) -> Result<(), String> {
         "mutants" => mutants::run(rest),
         "record" => record(rest),
         "bench-page" => Arguments::read(rest, &[], &[]).and_then(|_| shot::bench()),
+        "bench-search" => Arguments::read(rest, &[], &[]).and_then(|_| bench_search::run()),
         "shot" => {
             let given = Arguments::read(rest, &[], &["--out"])?;
             let default = build::root().join("target/shots");

@@ -13,7 +13,7 @@ const STANDS: &str = "return !!window.playground && hits('b').length === 3";
 const FLIGHTS: [u32; 3] = [100, 1_000, 10_000];
 
 /// Opens `dist/`, which is built if it is missing.
-fn open(options: &Options) -> Result<(Browser, Site), String> {
+pub fn open(options: &Options) -> Result<(Browser, Site), String> {
     test::provide_browser()?;
     let dist = build::root().join("dist");
     if !dist.join("index.html").exists() {
@@ -119,7 +119,17 @@ pub fn bench() -> Result<(), String> {
         let bare = measure(&browser, &BARE_CANVAS.replace("SQUARES", &flights.to_string()))?;
         println!("{flights:>8}   {page}   {bare}");
     }
-    many()
+    many()?;
+    two_racks()
+}
+
+/// The opening scene beside itself with `acks=1`.
+fn two_racks() -> Result<(), String> {
+    let (browser, _site) = open(&Options::default())?;
+    browser.js("const field = document.getElementById('console'); field.value = 'twin acks=1'; field.form.requestSubmit()")?;
+    browser.wait_for("return !!one('group', 'B: ')")?;
+    println!("two racks: {}", measure(&browser, "playground.play();")?);
+    Ok(())
 }
 
 /// A group of 198 consumers over 200 partitions, opened, while records arrive.
