@@ -1,5 +1,7 @@
 //! The page in headless Chromium. `cargo xtask test` builds the site and runs these tests; plain `cargo test` skips them.
 
+#[path = "browser/axe.rs"]
+mod axe;
 #[path = "browser/compare.rs"]
 mod compare;
 #[path = "browser/driver.rs"]

@@ -9,7 +9,7 @@ use kafka_playground::lab::player::Player;
 use serde_json::json;
 
 /// The leader dies before a follower has the second record, which was acknowledged.
-const LOST: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1 linger.ms=0\n\
+pub(super) const LOST: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1 linger.ms=0\n\
     slow 1 2 latency=200ms\nslow 1 3 latency=200ms\nproduce p1 orders value=a\nwait 2s\nsend p1 orders value=b\nwait 20ms\nkill 1\nwait 20s\n\
     start 1\nwait 5s\n";
 
@@ -101,9 +101,9 @@ fn the_run_that_was_clicked_answers() -> Outcome {
     click("B", "[data-offset=\"1\"][data-epoch=\"1\"]")?;
     told(["the same run, acks=all", "It is on broker-"])?;
     // The words beside a record ask why, of the run they stand in.
-    click("B", ".outcomes li:last-child button")?;
+    click("B", "ol li:last-child button")?;
     told(["the same run, acks=all", "broker-2 appends orders-0@1"])?;
-    click("A", ".outcomes li:last-child button")?;
+    click("A", "ol li:last-child button")?;
     told(["this run, acks=1", "broker-1 appends orders-0@1"]).map(|_| ())
 }
 

@@ -38,17 +38,29 @@ pub fn provide_browser() -> Result<(), String> {
     if is_there("chromium") && is_there("chromedriver") && font {
         return Ok(());
     }
-    let is_root = Command::new("id").arg("-u").output().is_ok_and(|o| o.stdout == b"0\n");
-    let packages = "apt-get install -y chromium chromium-driver fontconfig fonts-noto-cjk";
-    if !is_root || !Path::new("/usr/bin/apt-get").exists() {
-        return Err(format!("Chromium, its driver or a Korean font is missing; install them, on Debian with: sudo {packages}"));
+    install("Chromium, its driver or a Korean font", &["chromium", "chromium-driver", "fontconfig", "fonts-noto-cjk"])
+}
+
+/// Installs axe, with which the browser tests check that everybody can use the page.
+fn provide_axe() -> Result<(), String> {
+    let folder = build::root().join("target/axe");
+    if folder.join("node_modules/axe-core/axe.min.js").exists() {
+        return Ok(());
     }
-    step(
-        "Chromium, its driver or a Korean font is missing: asking Debian for its package lists",
-        Command::new("apt-get").args(["update", "-qq"]),
-    )?;
-    let install: Vec<&str> = packages.split(' ').collect();
-    step("installing them", Command::new("apt-get").args(&install[1..]).env("DEBIAN_FRONTEND", "noninteractive"))
+    if !is_there("npm") {
+        install("npm", &["npm"])?;
+    }
+    step("installing axe", Command::new("npm").args(["install", "--no-audit", "--no-fund", "axe-core@4.14.1", "--prefix"]).arg(folder))
+}
+
+/// Installs packages of Debian. If only the user can do that, the error says how.
+fn install(what: &str, packages: &[&str]) -> Result<(), String> {
+    let is_root = Command::new("id").arg("-u").output().is_ok_and(|o| o.stdout == b"0\n");
+    if !is_root || !Path::new("/usr/bin/apt-get").exists() {
+        return Err(format!("{what} is missing; install it, on Debian with: sudo apt-get install {}", packages.join(" ")));
+    }
+    step(&format!("{what} is missing: asking Debian for its package lists"), Command::new("apt-get").args(["update", "-qq"]))?;
+    step("installing it", Command::new("apt-get").args(["install", "-y"]).args(packages).env("DEBIAN_FRONTEND", "noninteractive"))
 }
 
 /// A check with its duration and result.
@@ -111,6 +123,7 @@ pub fn run(native: bool) -> Result<(), String> {
     provide_tools()?;
     if !native {
         provide_browser()?;
+        provide_axe()?;
     }
     let times = Times::default();
     // The page has build folders of its own, so Cargo can work on both sides at once.
