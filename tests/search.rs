@@ -175,6 +175,15 @@ fn a_restart_is_tried_again_while_messages_cross() {
 }
 
 #[test]
+fn a_restart_is_tried_as_closely_as_messages_are_fast() {
+    // Why: the time in which it loses a record is as short as one message takes. In a fast network, steps of 2 ms passed over it.
+    for (seed, latency) in (1..=5).flat_map(|seed| ["200us", "2ms", "10ms"].map(|latency| (seed, latency))) {
+        let scenario = format!("cluster brokers=2 seed={seed} latency={latency}\ntopic t replicas=1,2\nproducer p acks=1\nwait 1200ms\n");
+        assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop], "{scenario}");
+    }
+}
+
+#[test]
 fn whoever_writes_with_other_acks_is_searched_too() {
     // Why: one old service with acks=1 is what loses records, whatever the producers do that were there first.
     let scenario = format!(

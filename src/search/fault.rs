@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
+/// After so many messages, one after another, all brokers have reacted to a planned restart.
+const HOPS: Micros = 3;
+
 /// What can go wrong, the mildest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -45,11 +48,6 @@ impl Kind {
 
     fn is_of_links(self) -> bool {
         matches!(self, Kind::Slow | Kind::Cut | Kind::CutOneWay)
-    }
-
-    /// How long others need to react to its beginning. Whatever is in flight meanwhile can arrive before or after that.
-    pub(super) fn reaction(self) -> Micros {
-        if matches!(self, Kind::Stop | Kind::Slow) { 6 * MILLISECOND } else { 0 }
     }
 }
 
@@ -97,6 +95,8 @@ pub struct Fault {
     pub nodes: Vec<NodeId>,
     pub begin: Command,
     pub end: Command,
+    /// How long others need to react to its beginning. Whatever is in flight meanwhile can arrive before or after that.
+    pub(super) reaction: Micros,
 }
 
 /// The line of its command, such as `kill 1`.
@@ -148,7 +148,7 @@ impl Fault {
             Kind::LoseDisk if has_disk => (Command::LoseDisk { node: node() }, start),
             _ => return None,
         };
-        Some(Fault { kind, nodes: vec![id], begin, end })
+        Some(Fault { kind, nodes: vec![id], begin, end, reaction: reaction(world, kind) })
     }
 
     fn of_link(world: &World, kind: Kind, a: NodeId, b: NodeId) -> Fault {
@@ -161,7 +161,13 @@ impl Fault {
             let heal = Command::Heal { between: Some((from.clone(), to.clone())) };
             (Command::Cut { from, to, one_way: kind == Kind::CutOneWay }, heal)
         };
-        Fault { kind, nodes: vec![a, b], begin, end }
+        Fault { kind, nodes: vec![a, b], begin, end, reaction: reaction(world, kind) }
+    }
+
+    /// How far apart it is tried while messages may cross: as long as a message takes. Jitter can leave less time than that for a loss, so
+    /// the first fault of a run, of which there are few, is tried twice as often.
+    pub(super) fn tick(&self, is_first: bool) -> Micros {
+        (self.reaction / HOPS / if is_first { 2 } else { 1 }).max(1)
     }
 
     /// The commands that make it happen now, for this long.
@@ -169,6 +175,11 @@ impl Fault {
         let end = Command::After { delay: lasts, command: Rc::new(self.end.clone()) };
         [self.begin.clone(), end].into_iter()
     }
+}
+
+fn reaction(world: &World, kind: Kind) -> Micros {
+    let broker = world.brokers.keys().next().filter(|_| matches!(kind, Kind::Stop | Kind::Slow));
+    broker.map_or(0, |id| HOPS * world.network.usual_link(NodeId(*id), NodeId(*id)).latency)
 }
 
 /// The nodes that these names stand for: single ones, or `brokers`, `controllers` and `clients`.

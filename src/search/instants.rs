@@ -3,7 +3,7 @@
 
 use super::fault::Fault;
 use super::outline;
-use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::command::When;
 use crate::world::trace::Entry;
@@ -11,8 +11,6 @@ use std::rc::Rc;
 
 /// After so long without a change, timers have done something that the node doesn't know yet. So a fault is tried again just before the next one.
 const LONG: Micros = SECOND;
-/// How far apart faults are tried while messages may cross: as long as a message takes.
-pub(super) const TICK: Micros = 2 * MILLISECOND;
 
 /// A fault at an instant: one square of the grid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,8 +86,8 @@ impl Instants {
                 if now - known > LONG || self.every {
                     at.push(change.before);
                 }
-                let tick = now / TICK * TICK;
-                let earlier = (0..of.kind.reaction() / TICK).map(|ticks| tick - ticks * TICK).filter(|at| *at > self.begin.at);
+                let tick = of.tick(last.is_none());
+                let earlier = (0..of.reaction / tick).map(|ticks| (now / tick - ticks) * tick).filter(|at| *at > self.begin.at);
                 at.extend(earlier.map(|at| When { at, steps: None }));
                 at.push(change.after);
                 known = now;

@@ -287,7 +287,7 @@ impl Search {
         branch.run.go_to(square.when);
         let fault = &self.faults[square.fault];
         let question = &self.report.question;
-        let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault));
+        let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault, branch.schedule.strikes.is_empty()));
         let known = self.known.get(&key).copied().filter(|_| !question.equal_states);
         let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
         schedule.strikes.push(Strike { when: run.world.when(), fault: fault.clone(), lasts: self.lasts });

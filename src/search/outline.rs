@@ -2,7 +2,6 @@
 //! a fault does the same to both. This way equal states are tried once, and brokers that are interchangeable count once.
 
 use super::fault::{Fault, Kind};
-use super::instants::TICK;
 use super::run::Run;
 use crate::kafka::broker::replica::Role;
 use crate::kafka::metadata::MetadataImage;
@@ -130,15 +129,15 @@ impl Outline {
     }
 
     /// Identifies a fault in this state.
-    pub(super) fn key(&self, fault: &Fault) -> u64 {
+    pub(super) fn key(&self, fault: &Fault, is_first: bool) -> u64 {
         let colour = |node: &NodeId| self.nodes.iter().find(|(other, _)| other == node).map(|(_, colour)| *colour);
         let mut colours: Vec<Option<u64>> = fault.nodes.iter().map(colour).collect();
         if fault.kind != Kind::CutOneWay {
             colours.sort();
         }
         // What comes before others have reacted to the fault finds them as they were.
-        let reaction = fault.kind.reaction();
-        let crossing: Vec<Micros> = self.to_come.iter().filter(|left| **left < reaction).map(|left| left / TICK).collect();
+        let (reaction, tick) = (fault.reaction, fault.tick(is_first));
+        let crossing: Vec<Micros> = self.to_come.iter().filter(|left| **left < reaction).map(|left| left / tick).collect();
         hash((self.all, fault.kind, colours, crossing))
     }
 }
