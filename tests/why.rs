@@ -46,6 +46,18 @@ fn a_lost_record_leads_to_the_clicks_that_lost_it() {
 }
 
 #[test]
+fn a_record_of_a_deposed_leader_leads_to_the_election_before_it() {
+    // Why: the chain ended with the ack, and said nothing of the new leader, which is the whole reason.
+    let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nproduce p1 orders key=fig\nwait 1s\n\
+         cut 1 3001\nwait 12s\nproduce p1 orders key=lime\nheal\nwait 20s\n";
+    let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
+    let chain = chain(&Player::open(scenario).expect("the scenario"), &record);
+    let steps = ["cut 1 3001", "elects broker-2", "broker-1 appends", "gets the ack", "broker-1 truncates"];
+    let places = steps.map(|words| chain.iter().position(|step| step.contains(words)));
+    assert!(places[0].is_some() && places.is_sorted(), "{chain:#?}");
+}
+
+#[test]
 fn an_expired_member_leads_to_its_own_end() {
     // Why: the coordinator's name for `c10` begins like that of `c1`, and blaming the wrong consumer sends people to the wrong machine.
     let run = "cluster brokers=1\ntopic t partitions=2\nconsumer c1 topics=t group=g\nconsumer c10 topics=t group=g\nwait 10s\nkill c10\nwait 60s\n";

@@ -182,11 +182,11 @@ fn is_for_later(command: &Command) -> bool {
     matches!(command, Command::After { .. } | Command::On { .. })
 }
 
-/// When an acknowledged record was lost: when a leader without it took over.
+/// When an acknowledged record was lost: when a leader without it took over, or when a deposed one appended it.
 pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
     let search = Search { lab, facts: lab.facts() };
-    let (appended, _) = search.appended(partition, position)?;
-    search.loss(appended, partition, position).map(|(_, entry)| entry.at)
+    let (number, appended) = search.appended(partition, position)?;
+    search.loss(number, partition, position).map(|(_, entry)| entry.at.max(appended.at))
 }
 
 /// The beginning of a chain.
@@ -502,12 +502,16 @@ impl<'a> Search<'a> {
         self.latest_of(partition, self.facts.end(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
     }
 
-    /// When a leader took over that lacks a record.
+    /// When a leader took over that lacks a record. That is before it was appended if its own leader had not heard of the election.
     fn loss(&self, appended: u64, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
-        self.next_of(partition, appended, |e| match e.fact {
+        let lacks_it = |fact: &Fact| match *fact {
             Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch > epoch && start_offset <= offset,
             _ => false,
-        })
+        };
+        let is_same_topic = |(_, e): &Found| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
+        let earlier =
+            self.before(appended).take_while(is_same_topic).find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(&e.fact));
+        earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)))
     }
 
     /// What happened to a record and, if it was lost, the election that lost it and what took the last copy.

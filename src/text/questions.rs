@@ -31,7 +31,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
             (producer.clone(), said)
         }
         Command::Kill { node: name } => (node(name), say("is killed", "강제 종료됨", &[])),
-        Command::Pause { node: name } => (node(name), say("stands still", "멈춤", &[])),
+        Command::Pause { node: name } => (node(name), say("is paused", "일시 정지됨", &[])),
         Command::PowerLoss { node: name, .. } => (node(name), say("loses power", "전원 꺼짐", &[])),
         Command::LoseDisk { node: name } => (node(name), say("loses its disk", "디스크 유실", &[])),
         Command::After { delay, command } => {
