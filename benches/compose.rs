@@ -2,11 +2,11 @@
 #![allow(clippy::disallowed_methods)] // a benchmark measures real time
 
 use kafka_playground::lab::player::{OPENING, Player};
-use kafka_playground::scene::compose::{Cast, Composer, Picture};
-use kafka_playground::scene::flight::{Cargo, FlightView, Load, flights};
+use kafka_playground::scene::compose::{Composer, NodeIndex, Picture};
+use kafka_playground::scene::flight::{FlightView, Payload, RecordSpan, flights};
 use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan};
 use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::NodeId;
 use std::time::{Duration, Instant};
@@ -36,17 +36,17 @@ fn crowd(view: &ClusterView, count: u64) -> Vec<FlightView> {
             let pick = |list: &[NodeId], salt: u64| list[((id / 7 + salt) % list.len() as u64) as usize];
             let (broker, other) = (pick(&brokers, 0), pick(&brokers, 1));
             let partition = partitions[(id % partitions.len() as u64) as usize].clone();
-            let load = |offset| vec![Load { partition: partition.clone(), offset, records: 1, committed: false, has_yours: false }];
-            let (from, to, cargo) = match id % 7 {
-                0 => (producer, broker, Cargo::Produce(load(None))),
-                1 => (broker, producer, Cargo::ProduceResponse { error: false }),
-                2 => (broker, other, Cargo::Fetch { advances: false }),
-                3 => (other, broker, Cargo::FetchResponse(load(Some(3)))),
-                4 => (broker, pick(&consumers, 0), Cargo::FetchResponse(load(Some(3)))),
-                5 => (broker, NodeId(view.controllers[0].id), Cargo::Heartbeat),
-                _ => (pick(&consumers, 1), broker, Cargo::Group { rebalances: false }),
+            let load = |offset| vec![RecordSpan { partition: partition.clone(), offset, records: 1, committed: false, has_yours: false }];
+            let (from, to, payload) = match id % 7 {
+                0 => (producer, broker, Payload::Produce(load(None))),
+                1 => (broker, producer, Payload::ProduceResponse { error: false }),
+                2 => (broker, other, Payload::Fetch { advances: false }),
+                3 => (other, broker, Payload::FetchResponse(load(Some(3)))),
+                4 => (broker, pick(&consumers, 0), Payload::FetchResponse(load(Some(3)))),
+                5 => (broker, NodeId(view.controllers[0].id), Payload::Heartbeat),
+                _ => (pick(&consumers, 1), broker, Payload::Group { rebalances: false }),
             };
-            FlightView { id, from, to, sent_at: 0, arrives_at: 1_000 + (id % 997) as i64, held: false, unread: false, late: false, cargo }
+            FlightView { id, from, to, sent_at: 0, arrives_at: 1_000 + (id % 997) as i64, held: false, unread: false, late: false, payload }
         })
         .collect()
 }
@@ -57,11 +57,11 @@ fn main() {
     let lab = &player.lab;
     let mut memory = Memory::default();
     memory.follow(lab.facts());
-    let standing = view(lab.world(), &memory, &Emphasis::default());
+    let standing = view(lab.world(), &memory, &ViewOptions::default());
     let counts = Counts::of(&standing);
     let layout = Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: counts.clone() });
-    let cast = Cast::of(&standing);
-    println!("read the view          {:>9.1?}", median(|| drop(view(lab.world(), &memory, &Emphasis::default()))));
+    let node_index = NodeIndex::of(&standing);
+    println!("read the view          {:>9.1?}", median(|| drop(view(lab.world(), &memory, &ViewOptions::default()))));
     println!(
         "lay out                {:>9.1?}",
         median(|| drop(Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: counts.clone() })))
@@ -76,7 +76,7 @@ fn main() {
             let picture = Picture {
                 view: &standing,
                 layout: &layout,
-                cast: &cast,
+                node_index: &node_index,
                 flights: &flights,
                 pulses: &[],
                 moved: &[],

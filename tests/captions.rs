@@ -1,7 +1,7 @@
 //! The sentences below the rack never say anything false about loss, leaders or the ISR.
 //!
 //! Users judge by them whether their data is safe. The test reads them as a user would and compares them with logs, metadata and the responses
-//! that producers got, because asking `Judge`, which the sentences come from, would repeat its mistakes.
+//! that producers got, because asking `RecordLedger`, which the sentences come from, would repeat its mistakes.
 
 use crate::outside::{batch, produce_to};
 use kafka_playground::kafka::fact::Fact;
@@ -11,7 +11,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::scene::caption::{Narrator, Reading};
 use kafka_playground::scene::flight::flights;
 use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text::{self, Lang, ids};
@@ -346,7 +346,7 @@ fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
             witness.follow(&lab);
             memory.follow(lab.facts());
             let world = lab.world();
-            let cluster = view(world, &memory, &Emphasis::default());
+            let cluster = view(world, &memory, &ViewOptions::default());
             let latest = lab.all_facts().range(..lab.happened()).rev();
             // A caption stands for 20 to 60 looks, as long as it is true.
             let reading = |_: &_| Reading { headline: 400_000, whole: 1_200_000 };

@@ -5,8 +5,9 @@
 use crate::outside::{ASK, Server, partition, produce};
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::Fact;
-use kafka_playground::kafka::fault::{APIS, errors_of};
+use kafka_playground::kafka::fault::errors_of;
 use kafka_playground::kafka::log::Log;
+use kafka_playground::kafka::protocol::APIS;
 use kafka_playground::kafka::protocol::Response;
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use kafka_playground::lab::player::{LineError, OPENING, Player};
 use kafka_playground::scene::complete::complete;
 use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::text::{Kind, Lang, help, line_error};
 use kafka_playground::world::command::{Command, Placement};
 use kafka_playground::world::grammar::COMMANDS;
@@ -323,7 +323,7 @@ fn help_has_an_example_of_every_command() {
 #[test]
 fn tab_completes_what_the_parser_expects() {
     let player = Player::open(OPENING).expect("the opening scene");
-    let cluster = view(player.lab.world(), &Memory::default(), &Emphasis::default());
+    let cluster = view(player.lab.world(), &Memory::default(), &ViewOptions::default());
     let completed = |line: &str| {
         let completion = complete(line, &cluster);
         (completion.line, completion.choices.join(" "))
@@ -447,7 +447,7 @@ fn scenarios() -> Vec<PathBuf> {
     files
 }
 
-// `cargo xtask record` rewrites these files, and must leave what it doesn't record as it was.
+// `payload xtask record` rewrites these files, and must leave what it doesn't record as it was.
 #[test]
 fn recorded_scenarios_print_byte_for_byte() {
     let files = scenarios();

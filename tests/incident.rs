@@ -166,7 +166,7 @@ fn an_outage_can_be_tried_again() {
     let outage = "kill 2\nwait 12s\nkill 3\nwait 12s\nkill 1\nwait 12s\nstart 2\nwait 12s\nelect unclean orders-0\nwait 5s\n";
     let outcome = runner::run(&(again.scenario.clone() + outage));
     assert_eq!(outcome.stopped, None);
-    assert!(outcome.world.judge.lost().next().is_some(), "the same failures lose records again");
+    assert!(outcome.world.ledger.lost().next().is_some(), "the same failures lose records again");
     // Its topics stand in the order of the report.
     assert!(again.scenario.find("topic orders") < again.scenario.find("topic clicks"), "{}", again.scenario);
 }

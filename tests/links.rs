@@ -6,7 +6,7 @@ use kafka_playground::lab::{Lab, export, link, runner};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{EPOCH, Micros, NodeId, SECOND};
 use kafka_playground::world::World;
-use kafka_playground::world::act::CommandId;
+use kafka_playground::world::apply::CommandId;
 use kafka_playground::world::command::{Command, When};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

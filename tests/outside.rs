@@ -602,9 +602,9 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     server.give("heal");
     server.run(20 * SECOND);
     assert_eq!(server.told(), "1:1 1:2 1:3", "the client was told that all is well");
-    let lost: Vec<String> = server.world.judge.lost().map(|(partition, at)| format!("{partition}@{}", at.offset)).collect();
+    let lost: Vec<String> = server.world.ledger.lost().map(|(partition, at)| format!("{partition}@{}", at.offset)).collect();
     assert_eq!(lost, ["orders-0@2", "orders-0@3", "orders-0@4", "orders-0@5"]);
-    assert_eq!(server.world.judge.lost_of(&partition()), 4);
+    assert_eq!(server.world.ledger.lost_of(&partition()), 4);
 
     let script = Script::parse(&format!("{}{}\n", server.recording, server.world.when())).expect("a scenario");
     let mut runner = Runner::new(Lab::new(), STEPS);
@@ -708,7 +708,7 @@ fn an_outage_holds_up_the_clients_that_were_there_before() {
 fn a_recorded_run_of_a_stock_client_names_the_records_it_lost() {
     let mut player = Player::open(include_str!("clients/cut-off.txt")).expect("a run that reaches its end");
     let lab = &player.lab;
-    let lost: Vec<_> = lab.world().judge.lost().collect();
+    let lost: Vec<_> = lab.world().ledger.lost().collect();
     let names: Vec<String> = lost.iter().map(|(partition, at)| format!("{partition}@{} e{}", at.offset, at.epoch)).collect();
     assert_eq!(names, ["orders-0@3 e0", "orders-0@4 e0", "orders-0@5 e0"], "the client got acks for these, and its group never read them");
     for (partition, at) in lost {

@@ -8,11 +8,11 @@ use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{Question, why};
 use kafka_playground::scene::caption::{Narrator, Reading};
-use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::flight::flights;
 use kafka_playground::scene::layout::End;
 use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::timeline::{Chronicle, Mark, TimelineInput};
 use kafka_playground::scene::view::{AckView, ClusterView, NoAnswer, OutcomeView};
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
@@ -23,7 +23,7 @@ const KILLED: &str = include_str!("clients/killed.txt");
 
 fn page(player: &mut Player, at: Micros) -> ClusterView {
     player.lab.seek(EPOCH + at);
-    view(player.lab.world(), &Memory::default(), &Emphasis::default())
+    view(player.lab.world(), &Memory::default(), &ViewOptions::default())
 }
 
 fn open() -> Player {
@@ -131,17 +131,17 @@ fn many_short_lived_clients_leave_room() {
         server.close(number);
     }
     server.connect(40, "tool", 1);
-    let cluster = view(&server.world, &Memory::default(), &Emphasis::default());
+    let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
     let names: Vec<&str> = cluster.outside.iter().map(|client| &*client.name).collect();
     assert_eq!(names, ["service", "test-38", "test-39"], "the last ones stay, so that somebody who ran one sees what became of it");
     server.run(2 * SECOND);
-    let cluster = view(&server.world, &Memory::default(), &Emphasis::default());
+    let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
     assert!(cluster.outside.iter().any(|client| &*client.name == "tool"), "whoever stays gets a card, whatever it does");
     for number in 50..60 {
         server.connect(number, &format!("service-{number}"), 1);
         server.request(number, 1, produce(-1, &["a"]));
     }
-    let cluster = view(&server.world, &Memory::default(), &Emphasis::default());
+    let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
     assert_eq!((cluster.outside.len(), cluster.more_outside), (4, 10));
 }
 
@@ -155,9 +155,9 @@ fn a_client_that_writes_and_reads_has_a_card_on_each_side() {
     let fetch = server.fetch(0);
     server.request(1, 2, fetch);
     server.run(SECOND);
-    let cluster = view(&server.world, &Memory::default(), &Emphasis::default());
-    let (cast, node) = (Cast::of(&cluster), server.world.client("rdkafka").expect("the client"));
-    assert_eq!((cast.writer(node), cast.end(node)), (Some(End::Outside(0)), Some(End::Consumer(0))));
+    let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
+    let (node_index, node) = (NodeIndex::of(&cluster), server.world.client("rdkafka").expect("the client"));
+    assert_eq!((node_index.writer(node), node_index.end(node)), (Some(End::Outside(0)), Some(End::Consumer(0))));
     let read = &cluster.ungrouped[0].positions[0];
     assert_eq!((&read.partition, read.next, read.lag), (&TopicPartition::new(&"orders".into(), 0), Some(1), 0));
 }
@@ -173,7 +173,7 @@ fn a_healed_link_says_when_the_lost_request_arrives() {
     server.run(8 * SECOND);
     server.give("heal");
     server.run(SECOND);
-    let cluster = view(&server.world, &Memory::default(), &Emphasis::default());
+    let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
     let flights = flights(&server.world);
     let caption = Narrator::default()
         .say(&server.world, (&cluster, &flights), std::iter::empty(), (1_000_000, SECOND), &|_| Reading::default())
@@ -184,6 +184,6 @@ fn a_healed_link_says_when_the_lost_request_arrives() {
     let arrives = because.strip_prefix("Packets between checkout and broker-1, the leader of orders-0, were lost. ");
     assert!(arrives.is_some_and(|said| said.starts_with("TCP waits longer before each retry; the next one arrives at 0:")), "{because}");
     server.run(10 * SECOND);
-    let cluster = view(&server.world, &Memory::default(), &Emphasis::default());
+    let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
     assert!(matches!(cluster.outside[0].ack, AckView::Last(_)), "{:?}", cluster.outside[0].ack);
 }

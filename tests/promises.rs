@@ -195,8 +195,8 @@ fn what_stock_clients_send_again_is_found_in_the_log() {
     server.run(SECOND);
     server.request(2, 2, third);
     server.run(SECOND);
-    let (live, opened) = (server.world.judge.stored_again().count(), server.opened());
-    assert_eq!((live, opened.world().judge.stored_again().count()), (1, 1), "the recording says the same");
+    let (live, opened) = (server.world.ledger.stored_again().count(), server.opened());
+    assert_eq!((live, opened.world().ledger.stored_again().count()), (1, 1), "the recording says the same");
     let review = opened.review();
     let broken: Vec<String> =
         review.verdicts.iter().filter(|verdict| !verdict.is_kept).map(|verdict| verdict.promise.to_string()).collect();

@@ -17,7 +17,7 @@ fn texts(folder: &str) -> [String; 3] {
     FILES.map(|file| std::fs::read_to_string(shelf().join(folder).join(file)).expect("a text"))
 }
 
-fn question(texts: &[String; 3]) -> Result<Question, kafka_playground::question::Wrong> {
+fn question(texts: &[String; 3]) -> Result<Question, kafka_playground::question::QuestionError> {
     Question::parse(&Texts(texts.clone().map(Some)))
 }
 

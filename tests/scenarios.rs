@@ -3,7 +3,7 @@
 use kafka_playground::lab::runner::{self, Runner, Target};
 use kafka_playground::sim::Micros;
 use kafka_playground::world::World;
-use kafka_playground::world::act::{CommandId, Refusal};
+use kafka_playground::world::apply::{CommandId, Refusal};
 use kafka_playground::world::check::Checker;
 use kafka_playground::world::command::Command;
 use kafka_playground::world::script::{Script, answer_matches};

@@ -5,15 +5,15 @@ use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::player::{OPENING, Player};
 use kafka_playground::scene::caption::{Caption, Narrator, Reading};
-use kafka_playground::scene::compose::{Cast, Composer, DisplayList, Draw, Kind, Picture};
+use kafka_playground::scene::compose::{Composer, DisplayList, Draw, Kind, NodeIndex, Picture};
 use kafka_playground::scene::control::{control, fenced_next};
 use kafka_playground::scene::director::{Director, Reason};
-use kafka_playground::scene::flight::{Cargo, FlightView, flights};
+use kafka_playground::scene::flight::{FlightView, Payload, flights};
 use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan, Rect};
 use kafka_playground::scene::memory::Memory;
 use kafka_playground::scene::metrics::{Metric, Metrics};
 use kafka_playground::scene::path::{Path, Point};
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::timeline::{Chronicle, Mark, TimelineInput};
 use kafka_playground::scene::view::{BrokerState, ClusterView, Health, OutcomeView, Role};
 use kafka_playground::sim::network::Body;
@@ -44,7 +44,7 @@ impl Page {
     fn view(&mut self) -> ClusterView {
         let lab = &self.player.lab;
         self.memory.follow(lab.facts());
-        view(lab.world(), &self.memory, &Emphasis::default())
+        view(lab.world(), &self.memory, &ViewOptions::default())
     }
 
     fn picture(&mut self, fold: Fold, hidden: &[Kind]) -> (DisplayList, Vec<FlightView>, Layout) {
@@ -52,12 +52,12 @@ impl Page {
         self.composer.layout_changed();
         let (w, h) = if fold == Fold::Wide { (1116.0, 610.0) } else { (768.0, 0.0) };
         let layout = Layout::new(Plan { fold, size: (w, h), counts: Counts::of(&view) });
-        let cast = Cast::of(&view);
+        let node_index = NodeIndex::of(&view);
         let flights = flights(self.player.lab.world());
         let picture = Picture {
             view: &view,
             layout: &layout,
-            cast: &cast,
+            node_index: &node_index,
             flights: &flights,
             pulses: &[],
             moved: &[],
@@ -192,7 +192,7 @@ fn zookeeper_takes_the_place_of_the_quorum() {
         let zookeeper = page.player.lab.world().name(NodeId(-2));
         assert_eq!(&*zookeeper, "zk");
         between.extend(
-            flights.iter().filter(|f| f.to == NodeId(-2) || f.from.0 == marked[0]).map(|f| f.cargo.clone()).map(|c| format!("{c:?}")),
+            flights.iter().filter(|f| f.to == NodeId(-2) || f.from.0 == marked[0]).map(|f| f.payload.clone()).map(|c| format!("{c:?}")),
         );
         let lab = &page.player.lab;
         let facts = lab.all_facts().range(..lab.happened()).rev();
@@ -212,7 +212,7 @@ fn flights_are_linear_in_cluster_time() {
     let flight = loop {
         page.player.lab.step();
         let (_, flights, _) = page.picture(Fold::Wide, &[]);
-        if let Some(f) = flights.iter().find(|f| matches!(f.cargo, Cargo::Produce(_)) && f.arrives_at - f.sent_at > 1_000) {
+        if let Some(f) = flights.iter().find(|f| matches!(f.payload, Payload::Produce(_)) && f.arrives_at - f.sent_at > 1_000) {
             break f.clone();
         }
     };
@@ -229,7 +229,7 @@ fn the_legend_hides_kinds() {
     for _ in 0..3_000 {
         page.player.lab.step();
         let (list, flights, _) = page.picture(Fold::Wide, &[Kind::Fetch, Kind::Heartbeat]);
-        let shown = flights.iter().filter(|f| !matches!(f.cargo, Cargo::Fetch { .. } | Cargo::Heartbeat)).count();
+        let shown = flights.iter().filter(|f| !matches!(f.payload, Payload::Fetch { .. } | Payload::Heartbeat)).count();
         let drawn: BTreeSet<u64> = list.spots.iter().map(|s| s.flight).collect();
         assert_eq!(drawn.len(), shown);
     }
@@ -241,7 +241,7 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
     let mut page = Page::open(OPENING);
     let view = page.view();
     let layout = Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: Counts::of(&view) });
-    let cast = Cast::of(&view);
+    let node_index = NodeIndex::of(&view);
     let crowd = |n: u64| -> Vec<FlightView> {
         (0..n)
             .map(|id| FlightView {
@@ -253,7 +253,7 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
                 held: false,
                 unread: false,
                 late: false,
-                cargo: Cargo::Fetch { advances: false },
+                payload: Payload::Fetch { advances: false },
             })
             .collect()
     };
@@ -262,7 +262,7 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
         let picture = Picture {
             view: &view,
             layout: &layout,
-            cast: &cast,
+            node_index: &node_index,
             flights: &flights,
             pulses: &[],
             moved: &[],
@@ -472,7 +472,7 @@ fn records_that_nobody_reads_are_not_all_in_sync() {
              consumer c2 {member}\nwait 8s\nrate p1 orders 20/s key=a,b,c,d,e,f,g,h\nwait {seconds}s\n"
         ))
         .expect("the scenario");
-        let view = view(player.lab.world(), &Memory::default(), &Emphasis::default());
+        let view = view(player.lab.world(), &Memory::default(), &ViewOptions::default());
         Narrator::default().say(player.lab.world(), (&view, &[]), [].into_iter(), (10_000, 0), &|_| Reading::default()).clone()
     };
     assert!(matches!(said(40), Caption::Unread { records: 500.., busy: Some(_), .. }), "{:?}", said(40));

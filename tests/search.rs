@@ -7,7 +7,7 @@ use kafka_playground::search::inquiry::{Inquiry, News, Task, Wish};
 use kafka_playground::search::odds::{Event, Odds, Plan};
 use kafka_playground::search::remedy::remedies;
 use kafka_playground::search::report::{Question, Report, Share};
-use kafka_playground::search::{Search, Wrong};
+use kafka_playground::search::{Search, SearchError};
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -49,7 +49,7 @@ fn a_planned_restart_loses_records_with_acks_1() {
     let player = Player::open(&found.scenario).expect("a scenario");
     let linked = link::open(&link::link(&player.lab, "", "")).expect("a link").player;
     for player in [player, linked] {
-        assert_eq!(player.lab.world().judge.lost().count(), 1, "{}", found.scenario);
+        assert_eq!(player.lab.world().ledger.lost().count(), 1, "{}", found.scenario);
     }
     let report = search(question(&scenario("all"), &[Kind::Stop], 1));
     assert_eq!(report.found, None);
@@ -308,7 +308,7 @@ fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
         inquiry.hear(Wish::Open(square.expect("a square")));
         let Some(News::Run(run)) = inquiry.advance(clock) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
-        assert_eq!(player.lab.world().judge.lost().count() > 0, is_broken, "{}", run.scenario);
+        assert_eq!(player.lab.world().ledger.lost().count() > 0, is_broken, "{}", run.scenario);
     }
 }
 
@@ -341,7 +341,7 @@ fn a_rolling_restart_loses_records_now_and_then() {
     let odds = outcomes("1", 10);
     let lost = odds.outcomes().last().filter(|outcome| outcome.lost_at.is_some()).expect("a run that loses a record");
     let replayed = Player::open(&lost.scenario).expect("a scenario");
-    assert!(replayed.lab.world().judge.lost().count() > 0);
+    assert!(replayed.lab.world().ledger.lost().count() > 0);
     assert!(outcomes("all", 1).outcomes().iter().all(|outcome| outcome.lost_at.is_none()));
     // The record is lost once its leader acknowledges it alone, a moment before the next leader turns out to lack it.
     let (decided_at, lost_at) = (odds.decided_at(lost).expect("an instant"), lost.lost_at.expect("a loss"));
@@ -392,7 +392,7 @@ fn the_page_counts_runs_and_opens_one_of_each_kind() {
     for (of, loses) in [(0, true), (1, false)] {
         let Some(News::Opened(run)) = next(Some(Wish::OpenRun { of, loses })) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
-        assert_eq!(player.lab.world().judge.lost().count() > 0, loses, "{}", run.scenario);
+        assert_eq!(player.lab.world().ledger.lost().count() > 0, loses, "{}", run.scenario);
         let mut decided = None;
         while let Some(News::Decided(at)) = next(None) {
             decided = at;
@@ -417,10 +417,10 @@ fn random_runs_follow_the_ordered_ones() {
 #[test]
 fn what_cannot_be_searched_says_why() {
     let wrong = |question: Question| Search::new(question, Share::ALL).err();
-    assert!(matches!(wrong(Question::new("")), Some(Wrong::Scenario(1, _))));
-    assert!(matches!(wrong(Question::new("cluster brokers=2\nkil 1")), Some(Wrong::Scenario(2, _))));
+    assert!(matches!(wrong(Question::new("")), Some(SearchError::Scenario(1, _))));
+    assert!(matches!(wrong(Question::new("cluster brokers=2\nkil 1")), Some(SearchError::Scenario(2, _))));
     let usual = Question::new("cluster brokers=2");
-    assert!(matches!(wrong(Question { nodes: vec!["5".into()], ..usual.clone() }), Some(Wrong::Nodes(_))));
-    assert!(matches!(wrong(Question { meanwhile: vec!["send p t".into()], ..usual.clone() }), Some(Wrong::Meanwhile(_, _))));
-    assert!(matches!(wrong(Question { promise: "promise nothing".into(), ..usual }), Some(Wrong::Promise(_, _))));
+    assert!(matches!(wrong(Question { nodes: vec!["5".into()], ..usual.clone() }), Some(SearchError::Nodes(_))));
+    assert!(matches!(wrong(Question { meanwhile: vec!["send p t".into()], ..usual.clone() }), Some(SearchError::Meanwhile(_, _))));
+    assert!(matches!(wrong(Question { promise: "promise nothing".into(), ..usual }), Some(SearchError::Promise(_, _))));
 }

@@ -5,8 +5,8 @@ use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::messages::Way;
 use kafka_playground::lab::player::{OPENING, Player};
-use kafka_playground::lab::why::{Moment, Question, What, why};
-use kafka_playground::scene::space_time::{Asked, Ignored, SpaceTime, Step, partition, stretches, subject};
+use kafka_playground::lab::why::{CauseStep, Question, What, why};
+use kafka_playground::scene::space_time::{DiagramInput, Ignored, SpaceTime, Step, partition, stretches, subject};
 use kafka_playground::scene::timeline::{Chronicle, CloseUp, TimelineInput};
 use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang};
@@ -16,10 +16,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) const TOO_LATE: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\nwait 3500ms\n\
      rate p1 off\nwait 900ms\nsend p1 orders key=apple value=7\nwait 4ms\nstop 1\nwait 3s\n";
 
-fn diagram(lab: &Lab, chain: &[Moment]) -> (SpaceTime, Vec<(Micros, Micros)>) {
-    let chain: Vec<&Moment> = chain.iter().collect();
+fn diagram(lab: &Lab, chain: &[CauseStep]) -> (SpaceTime, Vec<(Micros, Micros)>) {
+    let chain: Vec<&CauseStep> = chain.iter().collect();
     let stretches = stretches(chain.iter().map(|moment| moment.at).collect());
-    let asked = Asked { lab, chain: &chain, partition: partition(&chain), stretches: &stretches, nodes: &[], end_at: lab.end_at() };
+    let asked = DiagramInput { lab, chain: &chain, partition: partition(&chain), stretches: &stretches, nodes: &[], end_at: lab.end_at() };
     (SpaceTime::read(&asked), stretches)
 }
 
@@ -97,8 +97,14 @@ fn what_goes_on_is_shown_to_go_on_in_a_fold() {
     // As after an act in the past: what was shown after it has yet to come.
     let stretches = [(sent_at, sent_at + 20 * MILLISECOND), (lab.end_at() + SECOND, lab.end_at() + 2 * SECOND)];
     let (of, nodes) = (TopicPartition::new(&"orders".into(), 0), [lab.world().client("p1").expect("the producer")]);
-    let run =
-        SpaceTime::read(&Asked { lab: &lab, chain: &[], partition: Some(&of), stretches: &stretches, nodes: &nodes, end_at: lab.end_at() });
+    let run = SpaceTime::read(&DiagramInput {
+        lab: &lab,
+        chain: &[],
+        partition: Some(&of),
+        stretches: &stretches,
+        nodes: &nodes,
+        end_at: lab.end_at(),
+    });
     let led: Vec<_> = run.lanes.iter().flat_map(|lane| &lane.leads).map(|term| (term.from, term.to)).collect();
     assert_eq!(led, [(sent_at, Micros::MAX)]);
     let ack = run.lines.iter().find(|line| line.api == "Produce" && line.is_response).expect("an ack");

@@ -4,7 +4,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{LineError, run};
 use kafka_playground::lab::storm::Storm;
 use kafka_playground::sim::{EPOCH, NodeId, SECOND};
-use kafka_playground::world::act::Refusal;
+use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::Command;
 use kafka_playground::world::store::{Unreadable, pack};
 use kafka_playground::world::{World, canon};

@@ -10,7 +10,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::{Stopped, Twin};
 use kafka_playground::scene::difference::{Difference as Colours, Differs, Pictured};
 use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{Emphasis, ends, view};
+use kafka_playground::scene::read::{ViewOptions, ends, view};
 use kafka_playground::sim::SECOND;
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::text::{Lang, twin as say};
@@ -193,7 +193,7 @@ fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
     let views = runs.map(|run| {
         let mut memory = Memory::default();
         memory.follow(run.facts());
-        view(run.world(), &memory, &Emphasis { ends: ends(worlds), ..Emphasis::default() })
+        view(run.world(), &memory, &ViewOptions { ends: ends(worlds), ..ViewOptions::default() })
     });
     let [a, b] = [0, 1].map(|side| Pictured { world: worlds[side], view: &views[side] });
     [Colours::new(a, b), Colours::new(b, a)]

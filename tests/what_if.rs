@@ -156,7 +156,7 @@ fn a_paused_broker_that_takes_over_too_late_loses_nothing() {
         "cluster brokers=3\ntopic orders replicas=1,3,2 min.insync.replicas=2\nproducer p1\nwait 8s\nrate p1 orders 1/s\npause 1\nwait 3s\npause 3\n\
          wait 12s\nresume 1\nwait 3s\nresume 3\nwait 30s\n",
     );
-    assert_eq!(lab.world().judge.lost().count(), 0);
+    assert_eq!(lab.world().ledger.lost().count(), 0);
 }
 
 #[test]
@@ -214,6 +214,6 @@ fn partitions_added_later_break_the_order_of_keys() {
          send p t key=a value=v count=100\nwait 1s\npartitions t 2\nwait 3s\nsend p t key=a value=w count=20\nwait 30s\n",
     );
     let report = Summary::default().follow(&lab, 0).expect("a report");
-    let moved = lab.world().judge.acknowledged(&kafka_playground::kafka::record::TopicPartition::new(&"t".into(), 1));
+    let moved = lab.world().ledger.acknowledged(&kafka_playground::kafka::record::TopicPartition::new(&"t".into(), 1));
     assert!(moved == 0 || of(&report, "c").out_of_order > 0, "{:?}", of(&report, "c"));
 }

@@ -6,7 +6,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{Question, What, why};
 use kafka_playground::scene::memory::Memory;
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::summary::Summary;
 use kafka_playground::scene::view::OutcomeView;
 use kafka_playground::scene::waiting::{self, Waiting};
@@ -103,7 +103,7 @@ fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
     // Its leader lives, so nothing on the scene says why the write waits.
     let run = format!("{THREE}kill 2\nwait 12s\nkill 3\nwait 12s\nsend p1 orders key=lime\nwait 1s\n");
     let player = Player::open(&run).expect("the scenario");
-    let sent = player.lab.world().judge.sends(player.lab.world().client("p1").expect("a producer")).last().expect("a record").record;
+    let sent = player.lab.world().ledger.sends(player.lab.world().client("p1").expect("a producer")).last().expect("a record").record;
     let refusal = Question::Refusal(TopicPartition::new(&"orders".into(), 0));
     for question in [refusal, Question::Send(sent)] {
         let told = chain(&player, &question);
@@ -114,7 +114,7 @@ fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
     }
     let mut memory = Memory::default();
     memory.follow(player.lab.facts());
-    let cluster = view(player.lab.world(), &memory, &Emphasis::default());
+    let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
     let waits = waiting::record(player.lab.world(), &cluster, sent);
     assert!(waits.iter().any(|wait| matches!(wait, Waiting::Refused { isr: 1, min: 2, .. })), "{waits:?}");
 }
@@ -420,7 +420,7 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
         let lab = run(scene, |lab| {
             let world = lab.world();
             memory.follow(lab.facts());
-            let cluster = view(world, &memory, &Emphasis::default());
+            let cluster = view(world, &memory, &ViewOptions::default());
             let partitions = world.metadata().into_iter().flat_map(|image| image.topics.keys()).flat_map(|topic| world.partitions(topic));
             let found = partitions
                 .flat_map(|partition| waiting::partition(world, &cluster, &partition))
@@ -497,7 +497,7 @@ fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
                 producer p acks=1\nproduce p t value=2\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &Memory::default(), &Emphasis::default());
+    let cluster = view(world, &Memory::default(), &ViewOptions::default());
     let node = world.client("p").expect("p");
     assert_eq!(waiting::producer(world, &cluster, node), []);
     let last = cluster.producers[0].outcomes.last().map(|(_, outcome)| outcome.clone());
@@ -511,7 +511,7 @@ fn an_idle_consumer_is_told_of_partitions_that_its_group_does_not_know() {
                 partitions t 2\nwait 5s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &Memory::default(), &Emphasis::default());
+    let cluster = view(world, &Memory::default(), &ViewOptions::default());
     let idle = cluster.consumers().find(|consumer| consumer.positions.is_empty()).expect("one has nothing to read");
     let waits = waiting::consumer(world, &cluster, idle.node);
     assert!(
@@ -536,7 +536,7 @@ fn an_idle_share_consumer_is_told_what_it_lacks() {
     let text = "cluster brokers=1 auto.create.topics.enable=false\nshare s topics=missing group=g\nwait 12s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
-    let cluster = view(world, &Memory::default(), &Emphasis::default());
+    let cluster = view(world, &Memory::default(), &ViewOptions::default());
     assert_eq!(waiting::consumer(world, &cluster, world.client("s").expect("s")), [Waiting::Topic]);
 }
 
@@ -545,7 +545,7 @@ fn seen(text: &str) -> (Player, kafka_playground::scene::view::ClusterView) {
     let player = Player::open(text).expect("the scenario");
     let mut memory = Memory::default();
     memory.follow(player.lab.facts());
-    let cluster = view(player.lab.world(), &memory, &Emphasis::default());
+    let cluster = view(player.lab.world(), &memory, &ViewOptions::default());
     (player, cluster)
 }
 
@@ -605,7 +605,7 @@ fn nobody_waits_for_a_broker_that_has_left_the_isr() {
     run(scene, |lab| {
         let world = lab.world();
         memory.follow(lab.facts());
-        let cluster = view(world, &memory, &Emphasis::default());
+        let cluster = view(world, &memory, &ViewOptions::default());
         for column in cluster.partitions() {
             for wait in waiting::partition(world, &cluster, &column.partition) {
                 if let Waiting::Followers { followers, .. } = &wait {

@@ -20,7 +20,7 @@ pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
 
 /// Tells it of a run that is there already.
 pub(crate) fn tell(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
-    let lost: Vec<_> = lab.world().judge.lost().collect();
+    let lost: Vec<_> = lab.world().ledger.lost().collect();
     // Neighbours were mostly lost together. Their chains are the same but for the moment in which each was written.
     for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
         let [(partition, first), ..] = together else { continue };

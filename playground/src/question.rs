@@ -2,7 +2,7 @@
 
 use crate::{GOOD, WRONG, print, run};
 use kafka_playground::question::index::{self, Entry};
-use kafka_playground::question::{FILES, Question, Run, Texts, Wrong, draft, link_of};
+use kafka_playground::question::{FILES, Question, QuestionError, Run, Texts, draft, link_of};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{Lang, clock};
 use std::fs;
@@ -77,7 +77,7 @@ fn join(paths: &[String]) -> Result<String, String> {
     let mut lesson = String::new();
     for path in paths.iter().map(Path::new) {
         for (name, texts) in read(path)? {
-            let wrong = |wrong: Wrong| format!("{name}: {}", if path.is_file() { wrong.in_lesson() } else { wrong });
+            let wrong = |wrong: QuestionError| format!("{name}: {}", if path.is_file() { wrong.in_lesson() } else { wrong });
             Question::parse(&texts).and_then(|question| question.run()).map_err(wrong)?;
             lesson += &texts.to_string();
         }

@@ -6,7 +6,7 @@ use kafka_playground::search::fault::Kind;
 use kafka_playground::search::odds::{FORKS, Odds, Outcome, Plan};
 use kafka_playground::search::remedy::remedies;
 use kafka_playground::search::report::{Level, Question, Report, Share};
-use kafka_playground::search::{self, Wrong};
+use kafka_playground::search::{self, SearchError};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, clock, span};
 use kafka_playground::world::command::Command as Line;
@@ -150,17 +150,17 @@ fn refused(why: String) -> io::Result<u8> {
 }
 
 /// Says what is wrong with a question, and where.
-fn told(file: &str, wrong: Wrong) -> String {
+fn told(file: &str, wrong: SearchError) -> String {
     match wrong {
-        Wrong::Scenario(line, why) => format!("{file}:{line}: {why}"),
-        Wrong::Meanwhile(line, why) => format!("--meanwhile {line:?}: {why}"),
-        Wrong::Nodes(why) => format!("--nodes: {why}"),
-        Wrong::Promise(line, why) => format!("{line}: {why}"),
+        SearchError::Scenario(line, why) => format!("{file}:{line}: {why}"),
+        SearchError::Meanwhile(line, why) => format!("--meanwhile {line:?}: {why}"),
+        SearchError::Nodes(why) => format!("--nodes: {why}"),
+        SearchError::Promise(line, why) => format!("{line}: {why}"),
     }
 }
 
 /// Restarts all brokers one by one in so many runs, on all cores. Also returns what can tell more about one of them.
-fn odds(scenario: &str, runs: usize) -> Result<(Odds, Vec<Outcome>), Wrong> {
+fn odds(scenario: &str, runs: usize) -> Result<(Odds, Vec<Outcome>), SearchError> {
     let all = Odds::new(scenario, &Plan::RESTART, Share::ALL)?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let on_core = |core: usize| {
@@ -199,7 +199,7 @@ fn print_odds(odds: &Odds, outcomes: &[Outcome], out: &mut impl Write) -> io::Re
 
 /// Searches a share on all cores, level by level. With `first`, it ends as soon as anything is lost. Unless it is `silent`,
 /// it tells each finished level.
-fn search(question: &Question, share: Share, first: bool, silent: bool) -> Result<Report, Wrong> {
+fn search(question: &Question, share: Share, first: bool, silent: bool) -> Result<Report, SearchError> {
     // This also adds to the question what it leaves open.
     let question = &search::Search::new(question.clone(), share)?.report().question.clone();
     let cores = thread::available_parallelism().map_or(1, usize::from);

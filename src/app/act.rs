@@ -228,7 +228,7 @@ pub(crate) enum WhatIf {
 
 /// What a search is to find out.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Asked {
+pub(crate) struct SearchForm {
     /// What must hold, as it stands behind `promise`; empty if a person wrote that.
     pub(crate) chosen: String,
     pub(crate) own: String,
@@ -242,9 +242,9 @@ pub(crate) struct Asked {
     pub(crate) faults: usize,
 }
 
-impl Default for Asked {
-    fn default() -> Asked {
-        Asked {
+impl Default for SearchForm {
+    fn default() -> SearchForm {
+        SearchForm {
             chosen: "nothing-lost".into(),
             own: "describe records answer=\"\"".into(),
             kinds: Kind::USUAL.to_vec(),
@@ -256,7 +256,7 @@ impl Default for Asked {
     }
 }
 
-impl Asked {
+impl SearchForm {
     /// The line that says what must hold.
     pub(crate) fn promise(&self) -> String {
         format!("promise {}", if self.chosen.is_empty() { &self.own } else { &self.chosen })
@@ -266,12 +266,12 @@ impl Asked {
 /// An act in the search for faults that break a promise.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Search {
-    Choose(Asked),
+    Choose(SearchForm),
     /// Leaves a node out, or takes it in again.
     Spare(Rc<str>),
     Begin,
     /// Begins another search.
-    Next(Asked),
+    Next(SearchForm),
     Stop,
     /// Goes on with what was stopped.
     GoOn,
@@ -279,7 +279,7 @@ pub(crate) enum Search {
     AtRandom,
     AskAgain,
     /// What the worker tells; nothing if it broke off.
-    Told(Option<Rc<News>>),
+    News(Option<Rc<News>>),
     /// Shows the run that was found, from its beginning or at an instant.
     Replay(Option<Micros>),
     /// Shows the run behind a square.
@@ -301,7 +301,7 @@ pub(crate) enum Odds {
     GoOn,
     AskAgain,
     /// What the worker tells; nothing if it broke off.
-    Told(Option<Rc<News>>),
+    News(Option<Rc<News>>),
     /// Shows a run, by the index of its setting and by whether it loses a record.
     Open(usize, bool),
     /// Shows an instant of the run that was opened.
@@ -400,7 +400,7 @@ pub(crate) enum Which {
 
 /// An act in the view Keys.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Placing {
+pub(crate) enum KeysAct {
     /// A list of keys.
     Paste(Rc<str>),
     /// Keys by a pattern such as `user-{1..200}`.
@@ -490,7 +490,7 @@ pub(crate) enum Act {
     Join(Option<Rc<str>>, Rc<str>),
     /// Dims all members but these.
     Glance(Option<Glance>),
-    Placing(Placing),
+    Keys(KeysAct),
     /// Goes on with a run that the opened thing was compared with.
     OpenTwin(Change),
     /// Shows the run beside itself with one thing changed, or alone again.

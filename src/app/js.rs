@@ -106,7 +106,7 @@ struct ConsumerState {
 }
 
 #[derive(Serialize)]
-struct State {
+struct ClusterState {
     time: f64,
     end: f64,
     playing: bool,
@@ -232,7 +232,7 @@ pub fn state() -> Result<JsValue, JsValue> {
         arrives_at: since_start(flight.arrives_at),
         held: flight.held,
     });
-    to_js(&State {
+    to_js(&ClusterState {
         time: since_start(world.now),
         end: since_start(lab.end_at()),
         playing: session.player.playing,

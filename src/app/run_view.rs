@@ -9,7 +9,7 @@ use crate::app::stage::inside;
 use crate::app::stage::narration::Narration;
 use crate::app::stage::racks;
 use crate::app::stage::rings::Ring;
-use crate::app::stage::scene::{Manner, Scene};
+use crate::app::stage::scene::{PaintOptions, Scene};
 use crate::app::stage::space_time;
 use crate::app::stage::supposed::Supposed;
 use crate::app::stage::targets::Targets;
@@ -28,7 +28,7 @@ use kafka_playground::lab::review::{Review, promises};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::scene::layout::{Fold, Layout};
-use kafka_playground::scene::read::Emphasis;
+use kafka_playground::scene::read::ViewOptions;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text;
@@ -43,15 +43,15 @@ pub(crate) struct RunView {
     pub(crate) scene: Scene,
     /// What the stage draws: the scene as it was when it was last in sight.
     in_sight: (Rc<ClusterView>, Rc<Layout>),
-    pub(crate) timeline: timeline::State,
+    pub(crate) timeline: timeline::TimelineState,
     pub(crate) narration: Narration,
     pub(crate) selected: Option<Selected>,
     /// What led to what is selected.
     pub(crate) why: Chain,
-    pub(crate) inside: inside::State,
+    pub(crate) inside: inside::InsideState,
     /// The run beside itself with one thing changed.
-    pub(crate) racks: racks::State,
-    space_time: space_time::State,
+    pub(crate) racks: racks::RacksState,
+    space_time: space_time::SpaceTimeState,
     pub(crate) overlay: Overlay,
     cards: Rc<Cards>,
     /// How often a person clicked Send, and a broker's power button.
@@ -95,17 +95,17 @@ impl RunView {
     /// `on_size` hears the stage's size in CSS pixels, and `on_rack_size` that of one of two racks.
     pub(crate) fn new(session: Session, on_size: Callback<(f64, f64)>, on_rack_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RunView {
         RunView {
-            racks: racks::State::new(on_rack_size, on),
+            racks: racks::RacksState::new(on_rack_size, on),
             scene: Scene::new(session.drawn.clone(), on_size),
             clicks: clicks(&session.player.lab),
             session: Rc::new(RefCell::new(session)),
             in_sight: Default::default(),
-            timeline: timeline::State::default(),
+            timeline: timeline::TimelineState::default(),
             narration: Narration::default(),
             selected: None,
             why: Chain::default(),
-            inside: inside::State::default(),
-            space_time: space_time::State::default(),
+            inside: inside::InsideState::default(),
+            space_time: space_time::SpaceTimeState::default(),
             overlay: Overlay::default(),
             cards: Rc::default(),
             refused: None,
@@ -142,7 +142,7 @@ impl RunView {
     }
 
     /// Reads the run at the playhead, `passed` real microseconds after the last time; 0 after an act.
-    pub(crate) fn look(&mut self, ui: &Ui, open: &Open, is_embedded: bool, passed: i64) {
+    pub(crate) fn refresh(&mut self, ui: &Ui, open: &Open, is_embedded: bool, passed: i64) {
         let session = self.session.borrow();
         let (player, lang, window) = (&session.player, ui.lang, window_width());
         let record = match &self.selected {
@@ -152,29 +152,29 @@ impl RunView {
         // A frame on a slide is wide, however small it is; the scene shrinks with it.
         let is_slide = is_embedded && prefers("(orientation: landscape)");
         let fold = if is_slide { Fold::Wide } else { Fold::of_window(window) };
-        self.scene.look(&player.lab, fold, Emphasis { record, ports: session.ports(), ..Emphasis::default() });
+        self.scene.refresh(&player.lab, fold, ViewOptions { record, ports: session.ports(), ..ViewOptions::default() });
         if !self.is_hidden(open) {
             self.in_sight = (self.scene.view.clone(), self.scene.layout.clone());
         }
         let cluster = &*self.scene.view;
         let (selected, is_space_time) = (self.selected.as_ref(), open.main == MainView::SpaceTime);
         let asks_why = is_space_time || matches!(open.page, RailPage::Selection | RailPage::Question);
-        self.racks.look(lang, player, selected, window);
+        self.racks.refresh(lang, player, selected, window);
         let answers = self.racks.asked_twin().map_or(&player.lab, |(twin, _)| twin);
-        self.why.look(lang, answers, selected.filter(|_| asks_why));
+        self.why.refresh(lang, answers, selected.filter(|_| asks_why));
         if is_space_time {
             let end_at = self.timeline.horizon.map_or(player.lab.end_at(), |horizon| horizon.at);
             let chain = self.overlay.chain.as_ref().unwrap_or(&self.why.lines);
-            self.space_time.look(lang, &player.lab, cluster, (chain, selected), end_at);
+            self.space_time.refresh(lang, &player.lab, cluster, (chain, selected), end_at);
         } else {
-            self.space_time = space_time::State::default();
+            self.space_time = space_time::SpaceTimeState::default();
         }
         self.timeline.close_up = is_space_time.then(|| self.space_time.close_up(window, inside::stage_width(window)));
-        self.timeline.look(lang, player, cluster, window);
-        self.inside.look(player, selected, window);
-        self.timeline.look_beside(lang, player.lab.now(), self.racks.pair().filter(|_| self.racks.is_open() && !is_space_time));
+        self.timeline.refresh(lang, player, cluster, window);
+        self.inside.refresh(player, selected, window);
+        self.timeline.refresh_beside(lang, player.lab.now(), self.racks.pair().filter(|_| self.racks.is_open() && !is_space_time));
         let flights = self.scene.flights.as_deref().unwrap_or_default();
-        self.narration.look(lang, player, (cluster, flights), self.timeline.pace.rate, passed);
+        self.narration.refresh(lang, player, (cluster, flights), self.timeline.pace.rate, passed);
         if let Some(line) = asked(player) {
             let (headline, because) = text::asked(lang, &line);
             self.narration.say(headline, because);
@@ -195,7 +195,7 @@ impl RunView {
             return;
         }
         let player = &self.session.borrow().player;
-        let manner = Manner {
+        let options = PaintOptions {
             rate: self.timeline.pace.rate,
             is_paused: !player.playing,
             is_live: player.is_live(),
@@ -207,9 +207,9 @@ impl RunView {
             },
         };
         if is_beside {
-            self.racks.paint(&player.lab, &manner);
+            self.racks.paint(&player.lab, &options);
         } else {
-            self.scene.paint(&player.lab, &manner);
+            self.scene.paint(&player.lab, &options);
         }
     }
 
@@ -220,9 +220,9 @@ impl RunView {
     }
 
     /// Colours have changed.
-    pub(crate) fn dress(&mut self) {
-        self.scene.dress();
-        self.racks.dress();
+    pub(crate) fn apply_theme(&mut self) {
+        self.scene.apply_theme();
+        self.racks.apply_theme();
     }
 
     /// Whether something stands in the scene's place.

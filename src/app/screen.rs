@@ -32,7 +32,7 @@ impl Screen {
     pub(crate) fn set(&mut self, setting: Setting) {
         self.settings.set(setting);
         self.ui.lang = self.settings.lang;
-        self.run.dress();
+        self.run.apply_theme();
     }
 
     /// Opens a page of the rail because a person asks for it.

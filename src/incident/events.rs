@@ -1,7 +1,7 @@
 //! The log as a short story: changes that follow each other closely are one event, with what happened to each broker and how many partitions
 //! it touched. Between events the cluster was quiet.
 
-use super::past::{Incident, Past, Subject, is_active};
+use super::past::{Incident, Subject, Versions, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::NO_LEADER;
 
@@ -98,7 +98,7 @@ impl Event {
                 if is_new { &mut self.created } else { &mut self.deleted }.push(topic);
             }
             Subject::Broker(id) => {
-                let mut earlier = incident.brokers.get(&id).into_iter().flat_map(Past::iter).take_while(|(other, _)| *other < moment);
+                let mut earlier = incident.brokers.get(&id).into_iter().flat_map(Versions::iter).take_while(|(other, _)| *other < moment);
                 let is_known = earlier.any(|(_, state)| is_active(state));
                 let event = match broker_event(incident.broker(id, moment), incident.broker(id, moment + 1)) {
                     Some(BrokerEvent::Active) if !is_known => Some(BrokerEvent::Joined),

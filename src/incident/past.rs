@@ -11,15 +11,15 @@ use std::rc::Rc;
 
 /// The states of one thing, each with the number of the moment that began it. "After n moments" means the state that the first n left.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Past<T>(Vec<(u32, T)>);
+pub struct Versions<T>(Vec<(u32, T)>);
 
-impl<T> Default for Past<T> {
+impl<T> Default for Versions<T> {
     fn default() -> Self {
-        Past(Vec::new())
+        Versions(Vec::new())
     }
 }
 
-impl<T> Past<T> {
+impl<T> Versions<T> {
     pub fn after(&self, moments: usize) -> Option<&T> {
         let known = self.0.partition_point(|(moment, _)| (*moment as usize) < moments);
         self.0.get(known.checked_sub(1)?).map(|(_, state)| state)
@@ -68,7 +68,7 @@ pub struct Moment {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
     pub name: Rc<str>,
-    pub partitions: BTreeMap<i32, Past<Rc<PartitionRegistration>>>,
+    pub partitions: BTreeMap<i32, Versions<Rc<PartitionRegistration>>>,
     /// The moments of its creation and deletion.
     pub created: usize,
     pub removed: Option<usize>,
@@ -85,7 +85,7 @@ impl Topic {
 pub struct Config {
     pub resource: Resource,
     pub name: Rc<str>,
-    pub past: Past<Option<Rc<str>>>,
+    pub past: Versions<Option<Rc<str>>>,
 }
 
 /// An active controller.
@@ -121,11 +121,11 @@ pub struct Incident {
     pub moments: Vec<Moment>,
     /// How many moments make up the state that the log begins with.
     pub given: usize,
-    pub brokers: BTreeMap<i32, Past<Option<BrokerRegistration>>>,
+    pub brokers: BTreeMap<i32, Versions<Option<BrokerRegistration>>>,
     pub topics: Vec<Topic>,
     pub configs: Vec<Config>,
-    pub features: BTreeMap<Rc<str>, Past<i16>>,
-    pub controllers: Past<Controller>,
+    pub features: BTreeMap<Rc<str>, Versions<i16>>,
+    pub controllers: Versions<Controller>,
     /// The first and last offset, and their times, between which the state is known.
     pub offsets: Option<(i64, i64)>,
     pub times: (i64, i64),
@@ -198,7 +198,7 @@ impl Incident {
     }
 
     /// The values that a configuration has had on this resource.
-    pub fn config(&self, resource: Resource, name: &str) -> Option<&Past<Option<Rc<str>>>> {
+    pub fn config(&self, resource: Resource, name: &str) -> Option<&Versions<Option<Rc<str>>>> {
         let index = *self.by_config.get(&(resource, name.into()))?;
         self.configs.get(index as usize).map(|config| &config.past)
     }
@@ -213,7 +213,7 @@ impl Incident {
         self.broker(broker, moments).is_some_and(BrokerRegistration::is_active)
     }
 
-    pub fn partition(&self, topic: u32, partition: i32) -> Option<&Past<Rc<PartitionRegistration>>> {
+    pub fn partition(&self, topic: u32, partition: i32) -> Option<&Versions<Rc<PartitionRegistration>>> {
         self.topics.get(topic as usize)?.partitions.get(&partition)
     }
 
@@ -353,7 +353,7 @@ impl Incident {
             Record::Config { resource, name, value } => {
                 let key = (resource.clone(), name.clone());
                 let index = *self.by_config.entry(key).or_insert_with(|| {
-                    self.configs.push(Config { resource: resource.clone(), name: name.clone(), past: Past::default() });
+                    self.configs.push(Config { resource: resource.clone(), name: name.clone(), past: Versions::default() });
                     self.configs.len() as u32 - 1
                 });
                 self.set_config(entry, index, value.clone());
@@ -383,7 +383,7 @@ impl Incident {
     }
 
     fn set_broker(&mut self, entry: &Entry, id: i32, registration: Option<BrokerRegistration>) {
-        let now = self.brokers.get(&id).and_then(Past::last);
+        let now = self.brokers.get(&id).and_then(Versions::last);
         if now.is_some_and(|now| *now == registration) || (now.is_none() && registration.is_none()) {
             return;
         }
@@ -392,7 +392,7 @@ impl Incident {
     }
 
     fn change_broker(&mut self, entry: &Entry, change: &BrokerChange) {
-        let Some(Some(now)) = self.brokers.get(&change.broker).and_then(Past::last) else { return };
+        let Some(Some(now)) = self.brokers.get(&change.broker).and_then(Versions::last) else { return };
         let mut next = now.clone();
         next.fenced = change.fenced.unwrap_or(now.fenced);
         next.in_controlled_shutdown |= change.in_controlled_shutdown;
@@ -425,7 +425,7 @@ impl Incident {
         let Some(index) = self.by_id.get(&topic).copied() else { return };
         let moment = self.moments.len();
         let Some(topic) = self.topics.get_mut(index as usize) else { return };
-        let now = topic.partitions.get(&partition).and_then(Past::last);
+        let now = topic.partitions.get(&partition).and_then(Versions::last);
         let Some(next) = next(now.map(|now| &**now)).filter(|next| now.is_none_or(|now| **now != *next)) else { return };
         topic.partitions.entry(partition).or_default().push(moment, Rc::new(next));
         self.moment(entry, Subject::Partition(index, partition));
@@ -449,7 +449,7 @@ impl Incident {
             if topic.removed.is_some() || name.is_some_and(|name| *name != *topic.name) {
                 continue;
             }
-            let has_elr = |past: &Past<Rc<PartitionRegistration>>| {
+            let has_elr = |past: &Versions<Rc<PartitionRegistration>>| {
                 past.last().is_some_and(|now| !now.elr.is_empty() || !now.last_known_elr.is_empty())
             };
             found.extend(topic.partitions.iter().filter(|(_, past)| has_elr(past)).map(|(partition, _)| (*id, *partition)));

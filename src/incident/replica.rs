@@ -54,7 +54,7 @@ pub fn roles(incident: &Incident, id: Id, broker: i32) -> Vec<(i64, Option<Role>
 
 /// How many partitions were in which trouble.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Standing {
+pub struct ClusterHealth {
     pub partitions: usize,
     pub without_leader: usize,
     pub under_min_isr: usize,
@@ -63,7 +63,7 @@ pub struct Standing {
     pub active_brokers: usize,
 }
 
-impl Standing {
+impl ClusterHealth {
     /// Adds or removes a partition in this state.
     fn count(&mut self, state: &PartitionRegistration, is_met: bool, is_added: bool) {
         let count = |counted: &mut usize, is_so: bool| {
@@ -77,9 +77,9 @@ impl Standing {
 }
 
 /// How the cluster stood after each batch, with the number of moments that had passed.
-pub fn standings(incident: &Incident) -> Vec<(usize, Standing)> {
+pub fn standings(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
     let least: Vec<MinIsr> = incident.topics.iter().map(|topic| MinIsr::new(incident, topic.name.clone())).collect();
-    let (mut standings, mut now) = (Vec::new(), Standing::default());
+    let (mut standings, mut now) = (Vec::new(), ClusterHealth::default());
     for (moment, change) in incident.moments.iter().enumerate() {
         let after = moment + 1;
         // Counts the partitions of a topic as they were after so many moments, or takes them out.

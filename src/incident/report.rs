@@ -1,6 +1,6 @@
 //! What hurt: elections that can have lost records, partitions without a leader or with too few replicas in sync, and absent brokers.
 
-use super::past::{Incident, Past, is_active};
+use super::past::{Incident, Versions, is_active};
 use super::record::Resource;
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
@@ -113,8 +113,8 @@ pub struct Report {
 /// `min.insync.replicas` of a topic over time.
 #[derive(Clone, Copy, Debug)]
 pub struct MinIsr<'a> {
-    topic: Option<&'a Past<Option<Rc<str>>>>,
-    default: Option<&'a Past<Option<Rc<str>>>>,
+    topic: Option<&'a Versions<Option<Rc<str>>>>,
+    default: Option<&'a Versions<Option<Rc<str>>>>,
 }
 
 pub(super) const MIN_ISR: &str = "min.insync.replicas";
@@ -126,7 +126,7 @@ impl MinIsr<'_> {
     }
 
     fn after(&self, moments: usize) -> Option<usize> {
-        let value = |past: Option<&Past<Option<Rc<str>>>>| past?.after(moments)?.as_ref()?.parse().ok();
+        let value = |past: Option<&Versions<Option<Rc<str>>>>| past?.after(moments)?.as_ref()?.parse().ok();
         value(self.topic).or_else(|| value(self.default))
     }
 
@@ -145,7 +145,7 @@ impl Report {
             let min_isr = MinIsr::new(incident, topic.name.clone());
             report.assumes_min_isr |= min_isr.after(topic.removed.unwrap_or(incident.moments.len())).is_none();
             let configured: Vec<usize> =
-                [min_isr.topic, min_isr.default].into_iter().flatten().flat_map(Past::iter).map(|(m, _)| m).collect();
+                [min_isr.topic, min_isr.default].into_iter().flatten().flat_map(Versions::iter).map(|(m, _)| m).collect();
             for (partition, past) in &topic.partitions {
                 let id = (index, *partition);
                 let end = topic.removed;
@@ -264,7 +264,7 @@ fn grouped(mut found: Vec<(Span, Id)>) -> Vec<Outage> {
     outages
 }
 
-fn elections(incident: &Incident, id: Id, past: &Past<Rc<PartitionRegistration>>, min_isr: &MinIsr, found: &mut Vec<Election>) {
+fn elections(incident: &Incident, id: Id, past: &Versions<Rc<PartitionRegistration>>, min_isr: &MinIsr, found: &mut Vec<Election>) {
     let mut before: Option<&PartitionRegistration> = None;
     for (moment, state) in past.iter() {
         let time = incident.moments[moment].time;
@@ -279,7 +279,7 @@ fn elections(incident: &Incident, id: Id, past: &Past<Rc<PartitionRegistration>>
 
 fn risk(
     incident: &Incident,
-    past: &Past<Rc<PartitionRegistration>>,
+    past: &Versions<Rc<PartitionRegistration>>,
     before: &PartitionRegistration,
     (moment, state): (usize, &PartitionRegistration),
     min_isr: &MinIsr,
@@ -312,7 +312,7 @@ fn risk(
 }
 
 /// Whether this broker registered a new process since the partition went offline, without having shut down in order.
-fn has_crashed(incident: &Incident, broker: i32, past: &Past<Rc<PartitionRegistration>>, moment: usize) -> bool {
+fn has_crashed(incident: &Incident, broker: i32, past: &Versions<Rc<PartitionRegistration>>, moment: usize) -> bool {
     let offline = past.iter().rev().skip_while(|(other, _)| *other >= moment).take_while(|(_, state)| state.leader == NO_LEADER).last();
     let Some((offline, _)) = offline else { return false };
     let (then, now) = (incident.broker(broker, offline), incident.broker(broker, moment + 1));
@@ -338,7 +338,7 @@ fn together(mut found: Vec<Election>) -> Vec<Election> {
     elections
 }
 
-fn absences(incident: &Incident, broker: i32, past: &Past<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {
+fn absences(incident: &Incident, broker: i32, past: &Versions<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {
     // A broker that starts for the first time was not missed before.
     let known = past.iter().skip_while(|(moment, state)| *moment >= incident.given && !is_active(state));
     let states: Vec<(usize, &Option<BrokerRegistration>)> = known.collect();
@@ -366,7 +366,7 @@ fn absences(incident: &Incident, broker: i32, past: &Past<Option<BrokerRegistrat
 pub(super) fn fenced(incident: &Incident, broker: i32, moment: usize, same_process: Option<bool>) -> Gone {
     let before = incident.batch(moment).start;
     let topics = incident.topics.iter().filter(|topic| topic.exists_after(before));
-    let leads = |past: &Past<Rc<PartitionRegistration>>| past.after(before).is_some_and(|state| state.leader == broker);
+    let leads = |past: &Versions<Rc<PartitionRegistration>>| past.after(before).is_some_and(|state| state.leader == broker);
     let may_have_stopped = same_process != Some(true) && !topics.flat_map(|topic| topic.partitions.values()).any(leads);
     if may_have_stopped { Gone::Fenced } else { Gone::Silent }
 }
@@ -374,7 +374,7 @@ pub(super) fn fenced(incident: &Incident, broker: i32, moment: usize, same_proce
 /// Racks of several brokers that were away together. What a whole rack has in common is worth a look.
 fn racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<i32>)> {
     let mut racks: std::collections::BTreeMap<Rc<str>, Vec<i32>> = Default::default();
-    let now = |past: &Past<Option<BrokerRegistration>>| past.after(incident.moments.len())?.as_ref()?.rack.clone();
+    let now = |past: &Versions<Option<BrokerRegistration>>| past.after(incident.moments.len())?.as_ref()?.rack.clone();
     for (id, rack) in incident.brokers.iter().filter_map(|(id, past)| Some((*id, now(past)?))) {
         racks.entry(rack).or_default().push(id);
     }

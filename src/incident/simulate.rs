@@ -1,7 +1,7 @@
 //! Goes on from an instant in a simulation, or begins again before the first failure: a cluster with the same brokers, partitions, leaders, ISRs
 //! and configurations, but empty logs.
 
-use super::past::{Incident, Past, Topic};
+use super::past::{Incident, Topic, Versions};
 use super::record::Resource;
 use super::report::Report;
 use crate::kafka::config::{self, Configs, Scope};
@@ -110,7 +110,7 @@ fn configs(incident: &Incident, scope: Scope, resource: &Resource, moments: usiz
     let of_resource = incident.configs.iter().filter(|config| config.resource == *resource);
     let is_simulated =
         |name: &str, value: &str| config::lookup(scope, name).is_some_and(|key| key.simulated) && config::check(scope, name, value).is_ok();
-    let value = |past: &Past<Option<Rc<str>>>| past.after(moments)?.clone();
+    let value = |past: &Versions<Option<Rc<str>>>| past.after(moments)?.clone();
     of_resource
         .filter_map(|config| Some((config.name.clone(), value(&config.past)?)))
         .filter(|(name, value)| is_simulated(name, value))

@@ -3,7 +3,7 @@
 use super::Recorded;
 use super::group_protocol::GroupProtocol;
 use super::runner::LineError;
-use crate::world::act::Refusal;
+use crate::world::apply::Refusal;
 use crate::world::command::Command;
 use crate::world::grammar::{Expected, ParseError};
 use std::fmt;

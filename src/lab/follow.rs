@@ -5,7 +5,7 @@ use super::runner::{LineError, STEPS};
 use super::{Lab, Recorded, Replay};
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::act::CommandId;
+use crate::world::apply::CommandId;
 use crate::world::command::{Command, When};
 use crate::world::script::{Script, Step};
 use crate::world::store::pack;

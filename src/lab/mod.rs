@@ -1,6 +1,5 @@
 //! Records a world, so that it can be rewound and run again from any instant.
 
-pub mod ahead;
 pub mod alternatives;
 pub mod change;
 pub mod comparison;
@@ -11,6 +10,7 @@ mod follow;
 pub mod golden;
 pub mod group_protocol;
 pub mod link;
+pub mod lookahead;
 pub mod messages;
 pub mod pair;
 pub mod player;
@@ -27,7 +27,7 @@ pub use scenario::{is_whole, scenario_of, titled};
 
 use crate::sim::{EPOCH, Micros, NodeId};
 use crate::world::World;
-use crate::world::act::{CommandId, Refusal};
+use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, Outside, When};
 use crate::world::trace::Entry;
 use facts::Facts;

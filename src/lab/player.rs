@@ -4,7 +4,7 @@ pub use super::runner::LineError;
 use super::runner::{Runner, STEPS};
 use super::{Lab, is_whole};
 use crate::sim::{EPOCH, MILLISECOND, Micros, SECOND};
-use crate::world::act::Refusal;
+use crate::world::apply::Refusal;
 use crate::world::command::Command;
 use crate::world::script::Script;
 use std::rc::Rc;

@@ -38,8 +38,8 @@ impl Review {
     pub fn question(&self, promise: &Promise, world: &World) -> Option<Question> {
         let record = |(partition, position): (&TopicPartition, _)| Question::Record(partition.clone(), position);
         match promise {
-            Promise::NothingLost => world.judge.lost().next().map(record),
-            Promise::NothingReadLost => world.judge.lost_after_read().next().map(record),
+            Promise::NothingLost => world.ledger.lost().next().map(record),
+            Promise::NothingReadLost => world.ledger.lost_after_read().next().map(record),
             _ => self.verdicts.iter().find(|verdict| verdict.promise == *promise)?.fact().map(Question::Fact),
         }
     }

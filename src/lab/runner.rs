@@ -3,7 +3,7 @@
 use super::Lab;
 use crate::sim::Micros;
 use crate::world::World;
-use crate::world::act::{CommandId, Refusal};
+use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, When};
 use crate::world::grammar::ParseError;
 use crate::world::script::Script;

@@ -5,7 +5,7 @@ use super::comparison::{Comparison, Heard};
 use super::group_protocol::GroupProtocol;
 use super::{Lab, Recorded};
 use crate::sim::Micros;
-use crate::world::act::CommandId;
+use crate::world::apply::CommandId;
 use crate::world::command::Command;
 use std::rc::Rc;
 

@@ -29,7 +29,7 @@ const MAX_FACTS: usize = 200;
 
 /// One link of a chain.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Moment {
+pub struct CauseStep {
     pub at: Micros,
     pub what: What,
     /// The `acks` that the producer had, if it sent a record or got an ack.
@@ -38,18 +38,18 @@ pub struct Moment {
     pub passed_over: Vec<i32>,
 }
 
-impl Moment {
+impl CauseStep {
     /// A command of the run.
-    pub fn given(lab: &Lab, recorded: &Recorded) -> Moment {
+    pub fn given(lab: &Lab, recorded: &Recorded) -> CauseStep {
         let acks = sender(&recorded.command).map(|producer| acks(lab, producer, recorded.step));
         let what = match &*recorded.command {
             Command::Outside(input) => What::Outside(client(lab, input), input.clone()),
             _ => What::Command(recorded.command.clone()),
         };
-        Moment { at: recorded.when.at, what, acks, passed_over: Vec::new() }
+        CauseStep { at: recorded.when.at, what, acks, passed_over: Vec::new() }
     }
 
-    fn says_the_same(&self, other: &Moment) -> bool {
+    fn says_the_same(&self, other: &CauseStep) -> bool {
         matches!((&self.what, &other.what), (What::Fact(one), What::Fact(other)) if one.node == other.node && one.fact == other.fact)
     }
 
@@ -108,18 +108,18 @@ enum Order {
 }
 
 /// The chain that led to something, oldest moment first.
-pub fn why(lab: &Lab, question: &Question) -> Vec<Moment> {
+pub fn why(lab: &Lab, question: &Question) -> Vec<CauseStep> {
     why_all(lab, std::slice::from_ref(question))
 }
 
 /// One chain that answers several questions.
-pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<Moment> {
+pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
     let search = Search { lab, facts: lab.facts() };
     let asked: Vec<Found> = questions.iter().flat_map(|question| search.answers(&question.clone().settled(lab.world()))).collect();
-    let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), Moment::given(lab, recorded)));
+    let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), CauseStep::given(lab, recorded)));
     let commands =
         questions.iter().filter_map(|question| if let Question::Origin(Origin::Command(id)) = question { given(*id) } else { None });
-    let mut shown: BTreeMap<SortKey, Moment> = commands.collect();
+    let mut shown: BTreeMap<SortKey, CauseStep> = commands.collect();
     let mut seen = BTreeSet::new();
     let mut next = asked.clone();
     while !next.is_empty() && seen.len() < MAX_FACTS {
@@ -135,7 +135,7 @@ pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<Moment> {
                     _ => None,
                 };
                 let (what, passed_over) = (What::Fact(entry.clone()), search.passed_over((number, entry)).unwrap_or_default());
-                shown.insert(sort_key(entry, order), Moment { at: entry.at, what, acks, passed_over });
+                shown.insert(sort_key(entry, order), CauseStep { at: entry.at, what, acks, passed_over });
             }
             let (causes, root) = search.causes((number, entry));
             next.extend(causes);
@@ -144,19 +144,22 @@ pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<Moment> {
                     let is_for_later =
                         search.command(id).is_some_and(|given| is_for_later(&given.command)) && search.repeats_command(entry);
                     shown.extend(given(id).map(|(key, moment)| match is_for_later {
-                        true => ((entry.step, id, Order::Command), Moment { at: entry.at, ..moment }),
+                        true => ((entry.step, id, Order::Command), CauseStep { at: entry.at, ..moment }),
                         false => (key, moment),
                     }));
                 }
                 Some(Root::Timer(timer)) => {
                     let what = What::Timer(entry.node, timer);
-                    shown.insert(sort_key(entry, Order::Timer(number)), Moment { at: entry.at, what, acks: None, passed_over: Vec::new() });
+                    shown.insert(
+                        sort_key(entry, Order::Timer(number)),
+                        CauseStep { at: entry.at, what, acks: None, passed_over: Vec::new() },
+                    );
                 }
                 None => {}
             }
         }
     }
-    let mut moments: Vec<Moment> = Vec::new();
+    let mut moments: Vec<CauseStep> = Vec::new();
     for moment in shown.into_values() {
         // A producer that tries again is refused again.
         if !moments.iter().any(|earlier| earlier.says_the_same(&moment)) {
@@ -467,7 +470,7 @@ impl<'a> Search<'a> {
     /// How the last acknowledged record came to a new leader before the old one failed.
     fn copied_in_time(&self, (elected, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
         let Fact::LeaderElected { from: 0.., to, leader_epoch, .. } = entry.fact else { return None };
-        let kept = self.lab.world().judge.failover(partition, leader_epoch)?.kept?;
+        let kept = self.lab.world().ledger.failover(partition, leader_epoch)?.kept?;
         let is_copy = |e: &Entry| matches!(e.fact, Fact::Replicated { .. }) && e.fact.is_about_record(partition, kept.offset);
         self.latest(elected, |e| e.node.0 == to && is_copy(e))
     }
@@ -528,7 +531,7 @@ impl<'a> Search<'a> {
             (None, Fact::BatchAcknowledged { leader_epoch, .. }) => *leader_epoch == epoch && e.fact.is_about_record(partition, offset),
             _ => false,
         }));
-        if !self.lab.world().judge.fate(partition, position).lost {
+        if !self.lab.world().ledger.fate(partition, position).lost {
             let is_committed = |e: &Entry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
             asked.extend(self.next_of(partition, appended, is_committed));
             return asked;

@@ -2,10 +2,10 @@
 //!
 //! A line is a section, `First steps | 첫걸음`, or a question in it, `FOLDER | PICTURE | TITLE | TITLE IN KOREAN`.
 
-use super::{Question, Run, Texts, Thing, Wrong, lesson};
+use super::{Question, QuestionError, Run, Texts, Thing, lesson};
 use crate::lab::Lab;
 use crate::scene::memory::Memory;
-use crate::scene::read::{Emphasis, view};
+use crate::scene::read::{ViewOptions, view};
 use crate::scene::view::{BrokerView, ConsumerView, PartitionView, ReplicaView, Role};
 use crate::text::{Lang, Word};
 use std::fmt;
@@ -54,10 +54,10 @@ const LETTERS: [(char, Cell); 7] = [
 
 impl Section {
     /// The questions of a lesson, each named by the lesson's link and its number. Their pictures would need a run of each.
-    pub fn of_lesson(link: &str) -> Result<Section, Wrong> {
+    pub fn of_lesson(link: &str) -> Result<Section, QuestionError> {
         let text = lesson(link).and_then(Result::ok).unwrap_or_default();
         let entry = |(number, texts): (usize, Texts)| {
-            let title = titles(&Question::parse(&texts).map_err(Wrong::in_lesson)?);
+            let title = titles(&Question::parse(&texts).map_err(QuestionError::in_lesson)?);
             Ok(Entry { folder: format!("{link}/{number}"), picture: Vec::new(), title })
         };
         let entries = (1..).zip(Texts::of_lesson(&text)?).map(entry).collect::<Result<_, _>>()?;
@@ -94,10 +94,10 @@ pub fn titles(question: &Question) -> [String; 2] {
 }
 
 /// Reads an index.
-pub fn parse(text: &str) -> Result<Vec<Section>, Wrong> {
+pub fn parse(text: &str) -> Result<Vec<Section>, QuestionError> {
     let mut sections: Vec<Section> = Vec::new();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
-        let wrong = |expected: &str| Wrong { file: FILE, line, why: format!("found `{text}`, expected {expected}") };
+        let wrong = |expected: &str| QuestionError { file: FILE, line, why: format!("found `{text}`, expected {expected}") };
         match (&text.split(" | ").collect::<Vec<_>>()[..], sections.last_mut()) {
             ([en, ko], _) => sections.push(Section { title: [en, ko].map(|title| (*title).to_owned()), entries: Vec::new() }),
             ([folder, rows, en, ko], Some(section)) => {
@@ -116,7 +116,7 @@ pub fn parse(text: &str) -> Result<Vec<Section>, Wrong> {
 fn picture(lab: &Lab, shown: Option<&Thing>) -> Vec<Vec<Cell>> {
     let mut memory = Memory::default();
     memory.follow(lab.facts());
-    let view = view(lab.world(), &memory, &Emphasis::default());
+    let view = view(lab.world(), &memory, &ViewOptions::default());
     let only = match shown {
         Some(Thing::Partition(only) | Thing::Record(only, _)) => Some(only),
         _ => None,

@@ -12,7 +12,7 @@ mod thing;
 mod words;
 
 pub use draft::draft;
-pub use run::{Ending, Run, Square};
+pub use run::{Ending, Run, Variant};
 pub use scenario::Axis;
 pub use texts::{FILES, Texts, is_lesson, lesson, link_of};
 pub use thing::Thing;
@@ -24,7 +24,7 @@ use std::fmt;
 
 /// Where a question is wrong, and why it can't be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wrong {
+pub struct QuestionError {
     /// Empty for a lesson, which has all of them.
     pub file: &'static str,
     /// From 1.
@@ -32,7 +32,7 @@ pub struct Wrong {
     pub why: String,
 }
 
-impl fmt::Display for Wrong {
+impl fmt::Display for QuestionError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.file {
             "" => write!(f, "line {}: {}", self.line, self.why),
@@ -41,10 +41,10 @@ impl fmt::Display for Wrong {
     }
 }
 
-impl Wrong {
+impl QuestionError {
     /// The same mistake in a lesson, whose lines are counted through all its files.
-    pub fn in_lesson(self) -> Wrong {
-        Wrong { file: "", ..self }
+    pub fn in_lesson(self) -> QuestionError {
+        QuestionError { file: "", ..self }
     }
 }
 
@@ -62,7 +62,7 @@ pub struct Question {
 
 impl Question {
     /// Reads the texts of a question: its scenario, and its words in English, Korean or both.
-    pub fn parse(Texts([scenario, en, ko]): &Texts) -> Result<Question, Wrong> {
+    pub fn parse(Texts([scenario, en, ko]): &Texts) -> Result<Question, QuestionError> {
         let scenario = scenario.as_deref().ok_or_else(|| scenario::wrong(1, "found no scenario, expected one"))?;
         let axes = scenario::axes(scenario)?;
         let mut words = Vec::new();

@@ -1,7 +1,7 @@
 //! Runs a question and judges it: which option proves right, since when, and what became of the records.
 
 use super::scenario::{Goal, Mark, Scenario, wrong};
-use super::{Choice, Question, Thing, Wrong};
+use super::{Choice, Question, QuestionError, Thing};
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::lab::change::Change;
 use crate::lab::runner::Runner;
@@ -11,7 +11,7 @@ use crate::sim::{MILLISECOND, Micros};
 use crate::text::{Lang, Word};
 use crate::world::World;
 use crate::world::account::{Client, ClientReport};
-use crate::world::act::Refusal;
+use crate::world::apply::Refusal;
 use crate::world::script::answer_matches;
 use std::fmt::Write;
 
@@ -91,7 +91,7 @@ impl Ending {
 
 /// A run of "Try it".
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Square {
+pub struct Variant {
     pub ending: Ending,
     /// The index of the option that proves right with these values, if one does.
     pub option: Option<usize>,
@@ -101,7 +101,7 @@ pub struct Square {
 
 impl Question {
     /// Runs the question with its own values.
-    pub fn run(&self) -> Result<Run, Wrong> {
+    pub fn run(&self) -> Result<Run, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(self.own()))?;
         let Played { runner, asked, verdict, unmet, says, shows, twin } = play(&scenario, true)?;
         if verdict.is_none() && !scenario.options.is_empty() {
@@ -137,11 +137,11 @@ impl Question {
     }
 
     /// Runs one square of "Try it".
-    pub fn square(&self, choice: Choice) -> Result<Square, Wrong> {
+    pub fn square(&self, choice: Choice) -> Result<Variant, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(choice))?;
         let played = play(&scenario, false)?;
         let text = scenario.script.print(&[]).lines().filter(|line| !line.trim().is_empty()).map(|line| format!("{line}\n")).collect();
-        Ok(Square { ending: ending(&played.runner.target), option: played.verdict.map(|verdict| verdict.goal.option), text })
+        Ok(Variant { ending: ending(&played.runner.target), option: played.verdict.map(|verdict| verdict.goal.option), text })
     }
 }
 
@@ -176,7 +176,7 @@ struct Played<'a> {
     twin: Option<Change>,
 }
 
-fn play(scenario: &Scenario, check_answers: bool) -> Result<Played<'_>, Wrong> {
+fn play(scenario: &Scenario, check_answers: bool) -> Result<Played<'_>, QuestionError> {
     let runner = Runner::new(Lab::new(), STEPS);
     let (says, shows) = Default::default();
     let mut played = Played { runner, asked: 0, verdict: None, unmet: String::new(), says, shows, twin: None };
@@ -202,7 +202,7 @@ fn play(scenario: &Scenario, check_answers: bool) -> Result<Played<'_>, Wrong> {
 }
 
 impl<'a> Played<'a> {
-    fn mark(&mut self, line: usize, mark: &'a Mark, scenario: &Scenario) -> Result<(), Wrong> {
+    fn mark(&mut self, line: usize, mark: &'a Mark, scenario: &Scenario) -> Result<(), QuestionError> {
         let lab = &mut self.runner.target;
         let now = lab.now();
         let place = lab.commands().len();
@@ -235,7 +235,7 @@ impl<'a> Played<'a> {
         Ok(())
     }
 
-    fn find(&self, line: usize, name: &str) -> Result<Thing, Wrong> {
+    fn find(&self, line: usize, name: &str) -> Result<Thing, QuestionError> {
         let expected = "something on the scene, as `broker-1`, `orders-0`, `orders-0@6`, `p1` or a group";
         Thing::find(self.runner.target.world(), name).ok_or_else(|| wrong(line, format!("found `{name}`, expected {expected}")))
     }
@@ -290,7 +290,7 @@ fn ending(lab: &Lab) -> Ending {
         }
     };
     let world = lab.world();
-    let mut sends = world.producers().flat_map(|(node, _)| world.judge.sends(*node));
+    let mut sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
     let gone = if sends.any(|sent| world.is_gone(sent)) { Ending::Gone } else { Ending::Kept };
     report.clients.iter().map(of).chain([gone]).max().unwrap_or(Ending::Kept)
 }

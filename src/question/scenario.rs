@@ -1,6 +1,6 @@
 //! The scenario of a question: the scenario language, four commands that only questions know, and values to try.
 
-use super::{Choice, Wrong};
+use super::{Choice, QuestionError};
 use crate::world::command::Command;
 use crate::world::script::{ANSWER, Script};
 use std::cmp::Reverse;
@@ -11,8 +11,8 @@ const MOST_OPTIONS: usize = 4;
 /// As many squares as fit into the rail.
 const MOST_VALUES: usize = 12;
 
-pub(super) fn wrong(line: usize, why: impl Into<String>) -> Wrong {
-    Wrong { file: FILE, line, why: why.into() }
+pub(super) fn wrong(line: usize, why: impl Into<String>) -> QuestionError {
+    QuestionError { file: FILE, line, why: why.into() }
 }
 
 /// Values that "Try it" puts in turn where `{…}` stands in the scenario.
@@ -40,7 +40,7 @@ impl Axis {
 }
 
 /// The axes of a scenario, the longest first.
-pub(super) fn axes(text: &str) -> Result<Vec<Axis>, Wrong> {
+pub(super) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
     let mut axes: Vec<Axis> = Vec::new();
     replace(text, |inside| {
         if axes.iter().all(|axis| axis.text != inside) {
@@ -62,7 +62,7 @@ pub(super) fn with(text: &str, axes: &[Axis], choice: Choice) -> String {
 }
 
 /// Replaces every `{…}` outside of comments by what `value` gives for its inside.
-fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) -> Result<String, Wrong> {
+fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) -> Result<String, QuestionError> {
     let mut replaced = String::new();
     for (number, line) in (1..).zip(text.split_inclusive('\n')) {
         let mut rest = line;
@@ -110,7 +110,7 @@ pub(super) struct Scenario {
 }
 
 impl Scenario {
-    pub(super) fn parse(text: &str) -> Result<Scenario, Wrong> {
+    pub(super) fn parse(text: &str) -> Result<Scenario, QuestionError> {
         let (mut marks, mut options, mut ask_line) = (Vec::new(), Vec::new(), 0);
         // Where a mark stood, a line stays blank, so that errors in commands name the right line.
         let mut commands = String::new();
@@ -177,7 +177,7 @@ impl Scenario {
 }
 
 /// The option and the command of a line `goal OPTION COMMAND`.
-fn goal(number: usize, line: &str, options: &[String]) -> Result<(usize, Command), Wrong> {
+fn goal(number: usize, line: &str, options: &[String]) -> Result<(usize, Command), QuestionError> {
     let (_, rest) = split_word(line);
     let (name, command) = split_word(rest);
     let Some(option) = options.iter().position(|option| option == name) else {

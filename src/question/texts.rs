@@ -1,6 +1,6 @@
 //! The texts of questions: the three files of a folder, or one text in which several questions stand below each other and travel as a lesson.
 
-use super::Wrong;
+use super::QuestionError;
 use crate::lab::link::{self, LinkError};
 use std::fmt;
 
@@ -17,12 +17,12 @@ pub struct Texts(pub [Option<String>; 3]);
 
 impl Texts {
     /// The questions of a lesson in their order. A file that the last question has already begins the next one.
-    pub fn of_lesson(lesson: &str) -> Result<Vec<Texts>, Wrong> {
+    pub fn of_lesson(lesson: &str) -> Result<Vec<Texts>, QuestionError> {
         let mut all: Vec<Texts> = Vec::new();
         let mut file = None;
         for (number, line) in (1..).zip(lesson.trim_start_matches('\u{feff}').lines()) {
             let expected = || format!("found `{line}`, expected `{HEAD}` and one of `{}`", FILES.join("`, `"));
-            let wrong = || Wrong { file: "", line: number, why: expected() };
+            let wrong = || QuestionError { file: "", line: number, why: expected() };
             if let Some(name) = line.strip_prefix(HEAD) {
                 let index = FILES.iter().position(|file| *file == name.trim()).ok_or_else(wrong)?;
                 if all.last().is_none_or(|last| last.0[index].is_some()) {

@@ -1,6 +1,6 @@
 //! The words of a question in one language: a line for each, as `key: text`.
 
-use super::Wrong;
+use super::QuestionError;
 use super::scenario::{Mark, Scenario};
 use crate::kafka::config::nearest::nearest;
 use crate::sim::SortedMap;
@@ -19,10 +19,10 @@ pub struct Words {
 }
 
 impl Words {
-    pub(super) fn parse(file: &'static str, text: &str) -> Result<Words, Wrong> {
+    pub(super) fn parse(file: &'static str, text: &str) -> Result<Words, QuestionError> {
         let mut texts = SortedMap::new();
         for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty() && !text.starts_with('#')) {
-            let wrong = |why: String| Wrong { file, line, why };
+            let wrong = |why: String| QuestionError { file, line, why };
             let pair = text.split_once(": ").map(|(key, text)| (key.trim(), text.trim()));
             let Some((key, text)) = pair.filter(|(key, text)| !key.contains(char::is_whitespace) && !text.is_empty()) else {
                 return Err(wrong(format!("found `{text}`, expected a key and its text, as `title: …`")));
@@ -42,17 +42,17 @@ impl Words {
     }
 
     /// Whether every text is there that a scenario needs, none that nobody would see, and none too long for its place.
-    pub(super) fn check(&self, scenario: &Scenario, axes: usize) -> Result<(), Wrong> {
+    pub(super) fn check(&self, scenario: &Scenario, axes: usize) -> Result<(), QuestionError> {
         let needed = [("title", 1), ("core", 2), ("ask", 2), ("why", 2)];
         let trying = [("try", 1), ("across", 1), ("down", 1)].into_iter().take(if axes > 0 { axes + 1 } else { 0 });
         let says = scenario.marks.iter().filter_map(|(_, mark)| if let Mark::Say(key) = mark { Some((key.as_str(), 2)) } else { None });
         let needed: Vec<(&str, usize)> = needed.into_iter().chain(trying).chain(says).collect();
         if let Some((key, _)) = needed.iter().find(|(key, _)| !self.texts.contains_key(*key)) {
-            return Err(Wrong { file: self.file, line: self.end, why: format!("found no `{key}`, expected a line `{key}: …`") });
+            return Err(QuestionError { file: self.file, line: self.end, why: format!("found no `{key}`, expected a line `{key}: …`") });
         }
         let wrongs: Vec<String> = scenario.options.iter().map(|option| format!("wrong.{option}")).collect();
         for (key, (line, text)) in &self.texts {
-            let wrong = |why: String| Wrong { file: self.file, line: *line, why };
+            let wrong = |why: String| QuestionError { file: self.file, line: *line, why };
             let lines = needed.iter().find(|(needed, _)| needed == key).map(|(_, lines)| *lines);
             let room = match lines {
                 Some(lines) => lines * LINE,

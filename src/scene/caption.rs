@@ -1,6 +1,6 @@
 //! Chooses the caption under the rack: the one thing worth saying at this instant. The words come from `text`.
 
-use super::flight::{Cargo, FlightView, Load};
+use super::flight::{FlightView, Payload, RecordSpan};
 use super::pulse::screen_age;
 use super::view::{
     AckView, BrokerState, BrokerView, CellView, ClusterView, ConsumerView, GroupView, OutcomeView, OutsideView, PartitionView,
@@ -168,7 +168,7 @@ impl Caption {
                 if column.leader_epoch != *leader_epoch || column.replicas != *replicas || !leads(view, partition, *to) {
                     return None;
                 }
-                let (now, lost) = (world.judge.failover(partition, *leader_epoch), gone(world, partition));
+                let (now, lost) = (world.ledger.failover(partition, *leader_epoch), gone(world, partition));
                 let mut caption = self.clone();
                 if let Caption::Elected { failover, gone, .. } = &mut caption {
                     (*failover, *gone) = (now, lost);
@@ -180,7 +180,7 @@ impl Caption {
             Caption::Copying { partition, leader, .. } | Caption::Confirming { partition, leader, .. } => leads(view, partition, *leader),
             Caption::Lost { partition, leader, failover, .. } => {
                 let is_latest = view.partition(partition).is_some_and(|p| p.leader_epoch == failover.leader_epoch);
-                is_latest && leads(view, partition, *leader) && world.judge.failover(partition, failover.leader_epoch) == Some(*failover)
+                is_latest && leads(view, partition, *leader) && world.ledger.failover(partition, failover.leader_epoch) == Some(*failover)
             }
             Caption::Sending { partition, to, leads, .. } => *leads == (leader(view, partition) == Some(*to)),
             Caption::Fenced { broker, .. } | Caption::SessionEnded { broker, .. } => is_broker(*broker, |b| b.fenced),
@@ -205,7 +205,7 @@ impl Caption {
 
 /// Records for a partition that were sent with acks=0 and are in no log.
 fn gone(world: &World, partition: &TopicPartition) -> usize {
-    let sends = world.producers().flat_map(|(node, _)| world.judge.sends(*node));
+    let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
     sends.filter(|sent| sent.partition == *partition && world.is_gone(sent)).count()
 }
 
@@ -235,7 +235,7 @@ fn of_fact(world: &World, view: &ClusterView, news: &[News], entry: &Entry) -> O
     match &entry.fact {
         Fact::Killed | Fact::PowerLost | Fact::DiskLost => unnoticed(world, view, view.broker(entry.node.0)?),
         Fact::BecameLeader { partition, leader_epoch, .. } => {
-            let failover = world.judge.failover(partition, *leader_epoch)?;
+            let failover = world.ledger.failover(partition, *leader_epoch)?;
             let position = failover.first_lost?;
             Some(Caption::Lost { partition: partition.clone(), position, leader: entry.node.0, failover })
         }
@@ -260,7 +260,7 @@ fn of_fact(world: &World, view: &ClusterView, news: &[News], entry: &Entry) -> O
                 replicas: column.replicas.clone(),
                 unclean: *unclean,
                 silent: news.iter().find_map(silent),
-                failover: world.judge.failover(partition, *leader_epoch),
+                failover: world.ledger.failover(partition, *leader_epoch),
                 gone: gone(world, partition),
             })
         }
@@ -331,9 +331,9 @@ fn leads(view: &ClusterView, partition: &TopicPartition, broker: i32) -> bool {
 }
 
 /// The first load of a message that is not of an internal topic.
-fn load(flight: &FlightView) -> Option<&Load> {
-    match &flight.cargo {
-        Cargo::FetchResponse(loads) | Cargo::Produce(loads) => loads.iter().find(|l| !is_internal(&l.partition.topic)),
+fn load(flight: &FlightView) -> Option<&RecordSpan> {
+    match &flight.payload {
+        Payload::FetchResponse(loads) | Payload::Produce(loads) => loads.iter().find(|l| !is_internal(&l.partition.topic)),
         _ => None,
     }
 }
@@ -345,14 +345,14 @@ fn of_flights(world: &World, view: &ClusterView, flights: &[FlightView]) -> Opti
     // Of a program that has waited for an ack for long, the reason says more than what TCP sends again at some time.
     let is_stuck = |f: &FlightView| f.late && without_acks(view).any(|client| [f.from, f.to].contains(&client.node));
     for flight in flights.iter().filter(|f| !f.held && !is_stuck(f)) {
-        match (&flight.cargo, load(flight)) {
-            (Cargo::FetchResponse(_), Some(carried)) if !is_broker(flight.to) => reads = reads.or(Some((flight, carried))),
-            (Cargo::FetchResponse(_), Some(carried)) if leads(view, &carried.partition, flight.from.0) && world.is_up(flight.to) => {
+        match (&flight.payload, load(flight)) {
+            (Payload::FetchResponse(_), Some(carried)) if !is_broker(flight.to) => reads = reads.or(Some((flight, carried))),
+            (Payload::FetchResponse(_), Some(carried)) if leads(view, &carried.partition, flight.from.0) && world.is_up(flight.to) => {
                 copies.push((flight, carried));
             }
-            (Cargo::Produce(_), Some(carried)) if sends.is_none() => sends = Some((flight, carried)),
-            (Cargo::Fetch { advances: true }, _) if world.is_up(flight.from) => confirms.push(flight),
-            (Cargo::ProduceResponse { error }, _) if answers.is_none() => answers = Some((flight, *error)),
+            (Payload::Produce(_), Some(carried)) if sends.is_none() => sends = Some((flight, carried)),
+            (Payload::Fetch { advances: true }, _) if world.is_up(flight.from) => confirms.push(flight),
+            (Payload::ProduceResponse { error }, _) if answers.is_none() => answers = Some((flight, *error)),
             _ => {}
         }
     }
@@ -413,7 +413,7 @@ fn waits_for_all(world: &World, view: &ClusterView, partition: &TopicPartition, 
         return view.producer(NodeId(record.producer)).filter(|producer| &*producer.acks == "all").map(|producer| producer.name.clone());
     }
     let position = OffsetAndEpoch { epoch: cell.leader_epoch, offset: cell.offset };
-    let client = world.outside_client(world.judge.producer_of(partition, position)?)?;
+    let client = world.outside_client(world.ledger.producer_of(partition, position)?)?;
     client.writes.get(partition).filter(|write| write.acks == -1 && write.open > 0).map(|_| client.name.clone())
 }
 
@@ -456,7 +456,7 @@ fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     let rebalancing = |group: &Rc<GroupView>| Caption::Rebalancing { group: group.name.clone(), missing: group.missing.clone() };
     found.extend(view.groups.iter().filter(|g| g.is_rebalancing()).map(rebalancing));
     found.extend(view.partitions().find_map(|p| offline(view, p)));
-    if let Some((partition, position)) = world.judge.lost().next() {
+    if let Some((partition, position)) = world.ledger.lost().next() {
         found.push(Caption::LostBefore { partition: partition.clone(), position, count: view.health.lost_after_ack });
     }
     if let Some(link) = view.links.iter().find(|l| l.forward.cut || l.backward.cut) {
@@ -523,7 +523,7 @@ struct News {
 
 /// An explanation that was shown before, and the fact that it tells.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct PastCaption {
     pub caption: Caption,
     pub entry: Rc<Entry>,
 }
@@ -544,7 +544,7 @@ pub struct Narrator {
     news: Vec<News>,
     /// The last fact that was heard; none after a jump.
     heard: Option<Rc<Entry>>,
-    told: VecDeque<Told>,
+    told: VecDeque<PastCaption>,
     /// Kinds of captions that were read in full before.
     known: Vec<Discriminant<Caption>>,
 }
@@ -638,7 +638,7 @@ impl Narrator {
     }
 
     /// The explanations before this one, latest first.
-    pub fn told(&self) -> impl Iterator<Item = &Told> {
+    pub fn told(&self) -> impl Iterator<Item = &PastCaption> {
         self.told.iter().rev()
     }
 
@@ -663,7 +663,7 @@ impl Narrator {
         // After a jump back it was told once more.
         self.told.retain(|told| !Rc::ptr_eq(&told.entry, &entry));
         let place = self.told.partition_point(|told| told.entry.step <= entry.step);
-        self.told.insert(place, Told { caption, entry });
+        self.told.insert(place, PastCaption { caption, entry });
         if self.told.len() > Self::KEPT {
             self.told.pop_front();
         }

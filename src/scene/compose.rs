@@ -3,7 +3,7 @@
 mod route;
 
 use self::route::{Route, Way};
-use super::flight::{Cargo, FlightView, Load};
+use super::flight::{FlightView, Payload, RecordSpan};
 use super::layout::{End, Layout, Rect, Zoom};
 use super::measure::{Face, fitted_partition, width};
 use super::path::{Path, Point};
@@ -37,15 +37,15 @@ impl Kind {
     /// In the order of the legend.
     pub const ALL: [Kind; 7] = [Kind::Record, Kind::Ack, Kind::Fetch, Kind::FetchResponse, Kind::Metadata, Kind::Heartbeat, Kind::Group];
 
-    pub fn of(cargo: &Cargo) -> Kind {
-        match cargo {
-            Cargo::Produce(_) => Kind::Record,
-            Cargo::ProduceResponse { .. } => Kind::Ack,
-            Cargo::Fetch { .. } => Kind::Fetch,
-            Cargo::FetchResponse(_) => Kind::FetchResponse,
-            Cargo::Control { .. } => Kind::Metadata,
-            Cargo::Heartbeat => Kind::Heartbeat,
-            Cargo::Group { .. } => Kind::Group,
+    pub fn of(payload: &Payload) -> Kind {
+        match payload {
+            Payload::Produce(_) => Kind::Record,
+            Payload::ProduceResponse { .. } => Kind::Ack,
+            Payload::Fetch { .. } => Kind::Fetch,
+            Payload::FetchResponse(_) => Kind::FetchResponse,
+            Payload::Control { .. } => Kind::Metadata,
+            Payload::Heartbeat => Kind::Heartbeat,
+            Payload::Group { .. } => Kind::Group,
         }
     }
 }
@@ -133,15 +133,15 @@ impl DisplayList {
 
 /// Looks up the rows, columns and cards of a view by node and partition.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Cast {
+pub struct NodeIndex {
     ends: SortedMap<NodeId, End>,
     /// Where programs outside write from. One that also reads has its other card in `ends`.
     writers: SortedMap<NodeId, End>,
     columns: SortedMap<TopicPartition, usize>,
 }
 
-impl Cast {
-    pub fn of(view: &ClusterView) -> Cast {
+impl NodeIndex {
+    pub fn of(view: &ClusterView) -> NodeIndex {
         let mut ends = SortedMap::from_iter([(crate::world::ADMIN, End::Admin)]);
         for (i, controller) in view.controllers.iter().enumerate() {
             ends.insert(NodeId(controller.id), End::Controller(i));
@@ -163,7 +163,7 @@ impl Cast {
         for (i, column) in view.partitions().enumerate() {
             columns.insert(column.partition.clone(), i);
         }
-        Cast { ends, writers, columns }
+        NodeIndex { ends, writers, columns }
     }
 
     pub fn end(&self, node: NodeId) -> Option<End> {
@@ -192,7 +192,7 @@ impl Cast {
 pub struct Picture<'a> {
     pub view: &'a ClusterView,
     pub layout: &'a Layout,
-    pub cast: &'a Cast,
+    pub node_index: &'a NodeIndex,
     pub flights: &'a [FlightView],
     pub pulses: &'a [Pulse],
     /// The arrows of moved leaderships, with their opacity.
@@ -230,7 +230,7 @@ impl Composer {
             let radius = 8.0 + 14.0 * pulse.age;
             list.draws.push(Draw::Pulse { x: pulse.at.x, y: pulse.at.y, radius, ink: pulse.ink, alpha: 0.6 * (1.0 - pulse.age) });
         }
-        let shown = |f: &&FlightView| !picture.hidden.contains(&Kind::of(&f.cargo)) || picture.selected == Some(f.id);
+        let shown = |f: &&FlightView| !picture.hidden.contains(&Kind::of(&f.payload)) || picture.selected == Some(f.id);
         let count = picture.flights.iter().filter(shown).count();
         if count <= FULL_UP_TO {
             // Records come last, so that they lie on top.
@@ -254,22 +254,22 @@ impl Composer {
 
     fn full(&mut self, picture: &Picture, flight: &FlightView, interesting: bool, list: &mut DisplayList) {
         let faint = if interesting { 1.0 } else { 0.8 };
-        let loads: &[Load] = match &flight.cargo {
-            Cargo::Produce(loads) | Cargo::FetchResponse(loads) => loads,
+        let loads: &[RecordSpan] = match &flight.payload {
+            Payload::Produce(loads) | Payload::FetchResponse(loads) => loads,
             _ => &[],
         };
-        let shown: Vec<&Load> = loads.iter().filter(|l| picture.cast.column(&l.partition).is_some()).collect();
+        let shown: Vec<&RecordSpan> = loads.iter().filter(|l| picture.node_index.column(&l.partition).is_some()).collect();
         if picture.paused {
             self.fate(picture, flight, shown.first().copied(), list);
         }
         if shown.is_empty() {
             let internal = loads.iter().any(|l| is_internal(&l.partition.topic));
             let (at, heading) = self.position(picture, flight, None);
-            sign(flight, picture.cast, at, heading, if internal { 0.6 } else { faint }, list);
+            sign(flight, picture.node_index, at, heading, if internal { 0.6 } else { faint }, list);
             return;
         }
-        let from_broker = matches!(picture.cast.end(flight.from), Some(End::Broker(_)));
-        let to_broker = matches!(picture.cast.end(flight.to), Some(End::Broker(_)));
+        let from_broker = matches!(picture.node_index.end(flight.from), Some(End::Broker(_)));
+        let to_broker = matches!(picture.node_index.end(flight.to), Some(End::Broker(_)));
         let capsule = from_broker && !to_broker;
         // A client's message is drawn once; a follower's fetch response once for each partition, in its lane.
         let drawn = if from_broker && to_broker { shown.len() } else { 1 };
@@ -287,7 +287,7 @@ impl Composer {
     }
 
     /// Shows what will become of a message: a cross if nobody will read it, a clock if it is late or held.
-    fn fate(&mut self, picture: &Picture, flight: &FlightView, load: Option<&Load>, list: &mut DisplayList) {
+    fn fate(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>, list: &mut DisplayList) {
         if flight.unread && !flight.held {
             let end = self.route(picture, flight, load).path.end();
             list.draws.push(Draw::Verdict { x: end.x, y: end.y, good: false });
@@ -298,7 +298,7 @@ impl Composer {
     }
 
     /// Where a message is, and its direction.
-    fn position(&mut self, picture: &Picture, flight: &FlightView, load: Option<&Load>) -> (Point, Point) {
+    fn position(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>) -> (Point, Point) {
         let route = self.route(picture, flight, load);
         let length = route.path.length().max(1e-9);
         let share = if flight.held {
@@ -311,16 +311,16 @@ impl Composer {
         (route.path.at(share), route.path.heading(share))
     }
 
-    fn route(&mut self, picture: &Picture, flight: &FlightView, load: Option<&Load>) -> Rc<Route> {
-        let is_write = matches!(flight.cargo, Cargo::Produce(_) | Cargo::ProduceResponse { .. });
-        let end = |node| if is_write { picture.cast.writer(node) } else { picture.cast.end(node) };
+    fn route(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>) -> Rc<Route> {
+        let is_write = matches!(flight.payload, Payload::Produce(_) | Payload::ProduceResponse { .. });
+        let end = |node| if is_write { picture.node_index.writer(node) } else { picture.node_index.end(node) };
         let (from, to) = match (end(flight.from), end(flight.to)) {
             (Some(from), Some(to)) => (from, to),
             // A message to or from a removed client is drawn at the other end.
             (Some(one), None) | (None, Some(one)) => (one, one),
             (None, None) => (End::Admin, End::Admin),
         };
-        let column = load.and_then(|l| Some((picture.cast.column(&l.partition)?, l)));
+        let column = load.and_then(|l| Some((picture.node_index.column(&l.partition)?, l)));
         let x = column.map(|(column, load)| {
             let view = picture.view.partition(&load.partition);
             let end = || view.and_then(|v| v.log_on(v.leader?)).map_or(0, |l| l.end_offset);
@@ -344,7 +344,7 @@ impl Composer {
         route
     }
 
-    fn produce(&mut self, picture: &Picture, flight: &FlightView, load: &Load, at: Point, records: i64, list: &mut DisplayList) {
+    fn produce(&mut self, picture: &Picture, flight: &FlightView, load: &RecordSpan, at: Point, records: i64, list: &mut DisplayList) {
         let route = self.route(picture, flight, Some(load));
         let covered = if flight.held { route.cut_at } else { route.path.length() * flight.progress(picture.at) as f64 / 1e6 };
         if !picture.still {
@@ -376,7 +376,7 @@ impl Composer {
     }
 
     /// Records on their way from a leader to a follower, each above the slot it will fill.
-    fn lane_capsule(&mut self, picture: &Picture, flight: &FlightView, load: &Load, at: Point, list: &mut DisplayList) {
+    fn lane_capsule(&mut self, picture: &Picture, flight: &FlightView, load: &RecordSpan, at: Point, list: &mut DisplayList) {
         let layout = picture.layout;
         let route = self.route(picture, flight, Some(load));
         let (start, end) = (route.path.at(0.0), route.path.end());
@@ -416,7 +416,7 @@ impl Composer {
         }
         if !small && !load.committed && list.labels.len() < LABELS {
             let sides = (at.x - w / 2.0 - 3.0, at.x + wide + w / 2.0 + 3.0);
-            let label = label(layout, picture.cast.column(&load.partition), load, sides, at.y);
+            let label = label(layout, picture.node_index.column(&load.partition), load, sides, at.y);
             list.labels.extend(label.filter(|label| !list.labels.iter().any(|other| other.text == label.text)));
         }
     }
@@ -426,7 +426,7 @@ impl Composer {
         let mut rect =
             |ink: Ink, x: f64, y: f64, w: f64, h: f64| rects.entry(ink).or_default().push([x as f32, y as f32, w as f32, h as f32]);
         for flight in picture.flights {
-            let kind = Kind::of(&flight.cargo);
+            let kind = Kind::of(&flight.payload);
             if picture.hidden.contains(&kind) {
                 continue;
             }
@@ -439,25 +439,25 @@ impl Composer {
                 rect(ink, l, t + 1.5, 1.5, h - 3.0);
                 rect(ink, l + w - 1.5, t + 1.5, 1.5, h - 3.0);
             };
-            match &flight.cargo {
-                Cargo::Produce(_) => rect(Ink::RecordEdge, x - 3.0, y - 3.0, 6.0, 6.0),
-                Cargo::ProduceResponse { error } => frame(if *error { Ink::Fault } else { Ink::Ink }, 6.0, 6.0),
-                Cargo::Fetch { .. } => {
+            match &flight.payload {
+                Payload::Produce(_) => rect(Ink::RecordEdge, x - 3.0, y - 3.0, 6.0, 6.0),
+                Payload::ProduceResponse { error } => frame(if *error { Ink::Fault } else { Ink::Ink }, 6.0, 6.0),
+                Payload::Fetch { .. } => {
                     let (dx, dy) = (heading.x, heading.y);
                     for (along, across) in [(1.5, 0.0), (-1.5, 2.5), (-1.5, -2.5)] {
                         rect(Ink::Follower, x + along * dx - across * dy - 1.0, y + along * dy + across * dx - 1.0, 2.0, 2.0);
                     }
                 }
-                Cargo::FetchResponse(_) => {
-                    let ink = if matches!(picture.cast.end(flight.to), Some(End::Broker(_))) { Ink::Follower } else { Ink::Consumer };
+                Payload::FetchResponse(_) => {
+                    let ink = if matches!(picture.node_index.end(flight.to), Some(End::Broker(_))) { Ink::Follower } else { Ink::Consumer };
                     frame(ink, 8.0, 6.0);
                 }
-                Cargo::Control { .. } => {
+                Payload::Control { .. } => {
                     rect(Ink::Control, x - 3.0, y - 1.0, 6.0, 2.0);
                     rect(Ink::Control, x - 1.0, y - 3.0, 2.0, 6.0);
                 }
-                Cargo::Heartbeat => rect(Ink::Control, x - 1.5, y - 1.5, 3.0, 3.0),
-                Cargo::Group { .. } => frame(Ink::Consumer, 7.0, 6.0),
+                Payload::Heartbeat => rect(Ink::Control, x - 1.5, y - 1.5, 3.0, 3.0),
+                Payload::Group { .. } => frame(Ink::Consumer, 7.0, 6.0),
             }
             list.spot(flight.id, at, 6.0);
         }
@@ -467,7 +467,7 @@ impl Composer {
     fn bands(&mut self, picture: &Picture, list: &mut DisplayList) {
         let mut crowds: SortedMap<(NodeId, NodeId, Kind), (usize, &FlightView)> = SortedMap::new();
         for flight in picture.flights {
-            let kind = Kind::of(&flight.cargo);
+            let kind = Kind::of(&flight.payload);
             if !picture.hidden.contains(&kind) {
                 crowds.entry((flight.from, flight.to, kind)).or_insert((0, flight)).0 += 1;
             }
@@ -490,13 +490,13 @@ impl Composer {
 }
 
 /// The offset in the first slot of the replica that a record comes to, or that it comes from on its way to a client.
-fn base(picture: &Picture, flight: &FlightView, load: &Load) -> i64 {
+fn base(picture: &Picture, flight: &FlightView, load: &RecordSpan) -> i64 {
     let Some(column) = picture.view.partition(&load.partition) else { return 0 };
     column.log_on(flight.to.0).map_or_else(|| column.base_on(flight.from.0), |log| log.base)
 }
 
 /// Names a record on its way between two rows, beside its capsule, which ends at `sides`. Over a row it would hide what stands there.
-fn label(layout: &Layout, column: Option<usize>, load: &Load, sides: (f64, f64), y: f64) -> Option<Label> {
+fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64, f64), y: f64) -> Option<Label> {
     const SIZE: f64 = 11.0;
     const HALF: f64 = 10.0;
     if layout.rows.iter().any(|row| y + HALF > row.y && y - HALF < row.bottom()) {
@@ -511,7 +511,7 @@ fn label(layout: &Layout, column: Option<usize>, load: &Load, sides: (f64, f64),
 }
 
 /// The fill, edge and text colours of a record in flight.
-fn colours(load: &Load) -> (Ink, Ink, Ink) {
+fn colours(load: &RecordSpan) -> (Ink, Ink, Ink) {
     if load.committed { (Ink::Leader, Ink::Leader, Ink::OnLeader) } else { (Ink::Record, Ink::RecordEdge, Ink::OnRecord) }
 }
 
@@ -521,7 +521,7 @@ fn yours(at: Point, list: &mut DisplayList) {
 }
 
 /// Records on their way to a consumer.
-fn client_capsule(load: &Load, at: Point, list: &mut DisplayList) {
+fn client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
     if load.has_yours {
         yours(Point::new(at.x, at.y - 14.0), list);
     }
@@ -540,27 +540,29 @@ fn client_capsule(load: &Load, at: Point, list: &mut DisplayList) {
 }
 
 /// A message without records.
-fn sign(flight: &FlightView, cast: &Cast, at: Point, heading: Point, alpha: f64, list: &mut DisplayList) {
+fn sign(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: Point, alpha: f64, list: &mut DisplayList) {
     let (x, y) = (at.x, at.y);
-    let between_brokers = matches!((cast.end(flight.from), cast.end(flight.to)), (Some(End::Broker(_)), Some(End::Broker(_))));
+    let between_brokers = matches!((node_index.end(flight.from), node_index.end(flight.to)), (Some(End::Broker(_)), Some(End::Broker(_))));
     let side = if between_brokers { Ink::Follower } else { Ink::Consumer };
     let mut radius = 10.0;
-    match &flight.cargo {
-        Cargo::Produce(_) => list.frame(Rect { x: x - 6.5, y: y - 6.5, w: 13.0, h: 13.0 }, 1.5, Ink::Record, Ink::RecordEdge, 1.2, alpha),
-        Cargo::ProduceResponse { error } => {
+    match &flight.payload {
+        Payload::Produce(_) => list.frame(Rect { x: x - 6.5, y: y - 6.5, w: 13.0, h: 13.0 }, 1.5, Ink::Record, Ink::RecordEdge, 1.2, alpha),
+        Payload::ProduceResponse { error } => {
             let edge = if *error { Ink::Fault } else { Ink::Ink };
             list.frame(Rect { x: x - 6.5, y: y - 6.5, w: 13.0, h: 13.0 }, 3.0, Ink::Surface, edge, 1.5, 1.0);
             list.draws.push(Draw::Verdict { x, y, good: !error });
             radius = 14.0;
         }
-        Cargo::Fetch { .. } => list.draws.push(Draw::Chevron { x, y, dx: heading.x, dy: heading.y, ink: side, alpha }),
-        Cargo::FetchResponse(_) => list.frame(Rect { x: x - 7.0, y: y - 4.5, w: 14.0, h: 9.0 }, 4.5, Ink::Surface, side, 1.4, 0.55 * alpha),
-        Cargo::Control { decides } => {
+        Payload::Fetch { .. } => list.draws.push(Draw::Chevron { x, y, dx: heading.x, dy: heading.y, ink: side, alpha }),
+        Payload::FetchResponse(_) => {
+            list.frame(Rect { x: x - 7.0, y: y - 4.5, w: 14.0, h: 9.0 }, 4.5, Ink::Surface, side, 1.4, 0.55 * alpha)
+        }
+        Payload::Control { decides } => {
             let r = if *decides { 5.5 } else { 4.0 };
             list.draws.push(Draw::Diamond { x, y, radius: r, ink: Ink::Control, alpha });
         }
-        Cargo::Heartbeat => list.draws.push(Draw::Ring { x, y, radius: 3.6, ink: Ink::Control, alpha }),
-        Cargo::Group { rebalances } => {
+        Payload::Heartbeat => list.draws.push(Draw::Ring { x, y, radius: 3.6, ink: Ink::Control, alpha }),
+        Payload::Group { rebalances } => {
             let r = if *rebalances { 6.5 } else { 5.0 };
             list.draws.push(Draw::Hexagon { x, y, radius: r, ink: Ink::Consumer, alpha });
         }

@@ -128,7 +128,7 @@ impl Pictured<'_> {
 
     /// Whether something else became of a record here.
     fn says_otherwise(&self, record: RecordId, other: &OutcomeView) -> bool {
-        let own = self.world.judge.sends(NodeId(record.producer)).find(|sent| sent.record == record);
+        let own = self.world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
         own.is_some_and(|sent| discriminant(&outcome(self.world, sent)) != discriminant(other))
     }
 }

@@ -1,11 +1,11 @@
 //! Sets the playback speed: every hop worth watching takes half a second on screen, and nobody waits long for the next one.
 
-use super::flight::{Cargo, FlightView, read};
+use super::flight::{FlightView, Payload, read};
 use super::scaled;
 use super::theme::HOP;
 use crate::kafka::fact::{Fact, Kind};
 use crate::lab::Lab;
-use crate::lab::ahead::Ahead;
+use crate::lab::lookahead::Lookahead;
 use crate::lab::player::{FASTEST, Player, REAL_TIME, Rate, SLOWEST};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
@@ -96,8 +96,8 @@ pub struct Director {
     silence: Micros,
     /// Real microseconds since a fault that has had no consequence yet.
     fault: Option<Micros>,
-    next_event: Ahead,
-    next_consequence: Ahead,
+    next_event: Lookahead,
+    next_consequence: Lookahead,
 }
 
 impl Default for Director {
@@ -111,8 +111,8 @@ impl Default for Director {
             is_reading: false,
             silence: 0,
             fault: None,
-            next_event: Ahead::new(is_event),
-            next_consequence: Ahead::new(|_, facts| facts.iter().any(|entry| is_consequence(&entry.fact))),
+            next_event: Lookahead::new(is_event),
+            next_consequence: Lookahead::new(|_, facts| facts.iter().any(|entry| is_consequence(&entry.fact))),
         }
     }
 }
@@ -218,7 +218,7 @@ impl Director {
         let (world, now) = (player.lab.world(), player.lab.now());
         // The rate at which an instant is reached in what is left of so much real time.
         let in_time = |at: Micros, left: Micros| (scaled(at - now, REAL_TIME as i64, left.max(SHORTEST)) as Rate).max(SILENCE);
-        let ahead = |next: &Ahead| next.found().filter(|at| *at > now);
+        let ahead = |next: &Lookahead| next.found().filter(|at| *at > now);
         if let Some((since, at)) = self.fault.filter(|since| *since > FAULT_WATCHED).zip(ahead(&self.next_consequence)) {
             return Target { rate: in_time(at, FAULT_PENDING - since), reason: Reason::FaultPending, until: Some(at) };
         }
@@ -289,12 +289,12 @@ fn is_consequence(fact: &Fact) -> bool {
 }
 
 fn reason_of(flight: &FlightView, world: &World) -> Reason {
-    match &flight.cargo {
-        Cargo::Produce(_) | Cargo::Fetch { .. } => Reason::Record,
-        Cargo::ProduceResponse { .. } => Reason::Acknowledgement,
-        Cargo::FetchResponse(_) if world.brokers.contains_key(&flight.to.0) => Reason::Record,
-        Cargo::FetchResponse(_) => Reason::Reading,
-        Cargo::Group { .. } => Reason::Rebalance,
-        Cargo::Control { .. } | Cargo::Heartbeat => Reason::Decision,
+    match &flight.payload {
+        Payload::Produce(_) | Payload::Fetch { .. } => Reason::Record,
+        Payload::ProduceResponse { .. } => Reason::Acknowledgement,
+        Payload::FetchResponse(_) if world.brokers.contains_key(&flight.to.0) => Reason::Record,
+        Payload::FetchResponse(_) => Reason::Reading,
+        Payload::Group { .. } => Reason::Rebalance,
+        Payload::Control { .. } | Payload::Heartbeat => Reason::Decision,
     }
 }

@@ -11,7 +11,7 @@ use crate::world::World;
 
 /// The records of one partition in a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Load {
+pub struct RecordSpan {
     pub partition: TopicPartition,
     /// The offset of the first record; `None` in a produce request, since only the leader assigns offsets.
     pub offset: Option<i64>,
@@ -24,15 +24,15 @@ pub struct Load {
 
 /// What a message carries. Each variant has a shape of its own on the canvas.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Cargo {
+pub enum Payload {
     /// Records from a producer.
-    Produce(Vec<Load>),
+    Produce(Vec<RecordSpan>),
     /// `error` if at least one partition was refused.
     ProduceResponse { error: bool },
     /// Fetch, ListOffsets or OffsetForLeaderEpoch. `advances` if it tells the leader that the follower has copied more.
     Fetch { advances: bool },
     /// Has no loads when no partition has records.
-    FetchResponse(Vec<Load>),
+    FetchResponse(Vec<RecordSpan>),
     /// Metadata, AlterPartition, registration and admin requests; `decides` if the message carries a change.
     Control { decides: bool },
     /// A broker's heartbeat, or a ping to ZooKeeper.
@@ -56,7 +56,7 @@ pub struct FlightView {
     pub unread: bool,
     /// Whether it takes longer than its link's latency, because of loss or messages ahead of it.
     pub late: bool,
-    pub cargo: Cargo,
+    pub payload: Payload,
 }
 
 impl FlightView {
@@ -68,14 +68,14 @@ impl FlightView {
 
     /// Whether it is worth slowing down for: records, acknowledgements, decisions and rebalances are.
     pub fn is_interesting(&self) -> bool {
-        match &self.cargo {
-            Cargo::Produce(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
-            Cargo::ProduceResponse { .. } => true,
-            Cargo::FetchResponse(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
-            Cargo::Fetch { advances } => *advances,
-            Cargo::Control { decides } => *decides,
-            Cargo::Heartbeat => false,
-            Cargo::Group { rebalances } => *rebalances,
+        match &self.payload {
+            Payload::Produce(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
+            Payload::ProduceResponse { .. } => true,
+            Payload::FetchResponse(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
+            Payload::Fetch { advances } => *advances,
+            Payload::Control { decides } => *decides,
+            Payload::Heartbeat => false,
+            Payload::Group { rebalances } => *rebalances,
         }
     }
 }
@@ -95,7 +95,7 @@ pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<
     if flight.from == flight.to {
         return None;
     }
-    let cargo = match &flight.body {
+    let payload = match &flight.body {
         Body::Open | Body::Accept | Body::Refuse | Body::Close => return None,
         Body::Request { request, .. } => asked(world, flight.to, request),
         Body::Response { request, response, .. } => answered(world, request, response),
@@ -110,16 +110,16 @@ pub(super) fn read(world: &World, flight: &Flight<Request, Response>) -> Option<
         held: flight.held,
         unread: !world.network.is_awaited(flight),
         late: flight.arrives_at - flight.sent_at > link.latency + link.jitter,
-        cargo,
+        payload,
     })
 }
 
-fn asked(world: &World, to: NodeId, request: &Request) -> Cargo {
+fn asked(world: &World, to: NodeId, request: &Request) -> Payload {
     match request {
-        Request::Produce { batches, .. } => Cargo::Produce(
+        Request::Produce { batches, .. } => Payload::Produce(
             batches
                 .iter()
-                .map(|(partition, batch)| Load {
+                .map(|(partition, batch)| RecordSpan {
                     partition: partition.clone(),
                     offset: None,
                     records: batch.records.len() as i64,
@@ -135,18 +135,18 @@ fn asked(world: &World, to: NodeId, request: &Request) -> Cargo {
                     !is_internal(&p.partition.topic)
                         && leader.and_then(|b| b.replicas.get(&p.partition)).is_some_and(|r| p.fetch_offset > r.high_watermark)
                 });
-            Cargo::Fetch { advances }
+            Payload::Fetch { advances }
         }
-        Request::ListOffsets { .. } | Request::OffsetForLeaderEpoch { .. } => Cargo::Fetch { advances: false },
-        Request::BrokerHeartbeat { .. } | Request::Zk(ZkRequest::Ping { .. } | ZkRequest::Connect { .. }) => Cargo::Heartbeat,
-        Request::Control(request) => Cargo::Control { decides: tells_decision(request) },
-        Request::Group(request) => Cargo::Group { rebalances: rebalances(request) },
-        Request::AlterPartition { changes, .. } => Cargo::Control { decides: changes.iter().any(|c| !is_internal(&c.partition.topic)) },
+        Request::ListOffsets { .. } | Request::OffsetForLeaderEpoch { .. } => Payload::Fetch { advances: false },
+        Request::BrokerHeartbeat { .. } | Request::Zk(ZkRequest::Ping { .. } | ZkRequest::Connect { .. }) => Payload::Heartbeat,
+        Request::Control(request) => Payload::Control { decides: tells_decision(request) },
+        Request::Group(request) => Payload::Group { rebalances: rebalances(request) },
+        Request::AlterPartition { changes, .. } => Payload::Control { decides: changes.iter().any(|c| !is_internal(&c.partition.topic)) },
         Request::Admin(_) | Request::BrokerRegistration { .. } | Request::Zk(_) | Request::ControlledShutdown { .. } => {
-            Cargo::Control { decides: true }
+            Payload::Control { decides: true }
         }
-        Request::Vote { .. } | Request::EndQuorumEpoch { .. } => Cargo::Control { decides: true },
-        _ => Cargo::Control { decides: false },
+        Request::Vote { .. } | Request::EndQuorumEpoch { .. } => Payload::Control { decides: true },
+        _ => Payload::Control { decides: false },
     }
 }
 
@@ -155,13 +155,13 @@ fn has_yours(world: &World, batch: &RecordBatch, from: i64) -> bool {
     batch.iter().any(|(offset, record)| offset >= from && record.id.is_some_and(|id| world.is_by_hand(id)))
 }
 
-fn answered(world: &World, request: &Request, response: &Response) -> Cargo {
+fn answered(world: &World, request: &Request, response: &Response) -> Payload {
     match (request, response) {
         (Request::Produce { .. }, Response::Produce(partitions)) => {
-            Cargo::ProduceResponse { error: partitions.iter().any(|(_, error, ..)| *error != ErrorCode::None) }
+            Payload::ProduceResponse { error: partitions.iter().any(|(_, error, ..)| *error != ErrorCode::None) }
         }
-        (Request::Produce { .. }, _) => Cargo::ProduceResponse { error: true },
-        (Request::Fetch(fetch), Response::Fetch(partitions)) => Cargo::FetchResponse(
+        (Request::Produce { .. }, _) => Payload::ProduceResponse { error: true },
+        (Request::Fetch(fetch), Response::Fetch(partitions)) => Payload::FetchResponse(
             partitions
                 .iter()
                 .filter_map(|p| {
@@ -169,7 +169,7 @@ fn answered(world: &World, request: &Request, response: &Response) -> Cargo {
                     // A batch may begin before the fetch offset; the fetcher already has those records.
                     let asked = fetch.partitions.iter().find(|f| f.partition == p.partition).map_or(0, |f| f.fetch_offset);
                     let offset = first.base_offset.max(asked);
-                    Some(Load {
+                    Some(RecordSpan {
                         partition: p.partition.clone(),
                         offset: Some(offset),
                         records: last.last_offset - offset + 1,
@@ -179,18 +179,18 @@ fn answered(world: &World, request: &Request, response: &Response) -> Cargo {
                 })
                 .collect(),
         ),
-        (Request::Fetch(_) | Request::ListOffsets { .. } | Request::OffsetForLeaderEpoch { .. }, _) => Cargo::FetchResponse(Vec::new()),
-        (Request::BrokerHeartbeat { .. } | Request::Zk(ZkRequest::Connect { .. }), _) => Cargo::Heartbeat,
-        (Request::Zk(ZkRequest::Ping { seen, .. }), Response::Zk(answer)) if answer.has_seen(seen) => Cargo::Heartbeat,
-        (Request::Zk(_), _) => Cargo::Control { decides: true },
+        (Request::Fetch(_) | Request::ListOffsets { .. } | Request::OffsetForLeaderEpoch { .. }, _) => Payload::FetchResponse(Vec::new()),
+        (Request::BrokerHeartbeat { .. } | Request::Zk(ZkRequest::Connect { .. }), _) => Payload::Heartbeat,
+        (Request::Zk(ZkRequest::Ping { seen, .. }), Response::Zk(answer)) if answer.has_seen(seen) => Payload::Heartbeat,
+        (Request::Zk(_), _) => Payload::Control { decides: true },
         (Request::Group(request), Response::Group(response)) => {
-            Cargo::Group { rebalances: rebalances(request) || tells_of_rebalance(response) }
+            Payload::Group { rebalances: rebalances(request) || tells_of_rebalance(response) }
         }
-        (Request::Group(request), _) => Cargo::Group { rebalances: rebalances(request) },
-        (Request::FetchMetadata(_), Response::FetchMetadata(fetched)) => Cargo::Control { decides: !fetched.batches.is_empty() },
-        (Request::Vote { .. }, _) => Cargo::Control { decides: true },
-        (Request::AlterPartition { .. } | Request::Admin(_) | Request::BrokerRegistration { .. }, _) => Cargo::Control { decides: true },
-        _ => Cargo::Control { decides: false },
+        (Request::Group(request), _) => Payload::Group { rebalances: rebalances(request) },
+        (Request::FetchMetadata(_), Response::FetchMetadata(fetched)) => Payload::Control { decides: !fetched.batches.is_empty() },
+        (Request::Vote { .. }, _) => Payload::Control { decides: true },
+        (Request::AlterPartition { .. } | Request::Admin(_) | Request::BrokerRegistration { .. }, _) => Payload::Control { decides: true },
+        _ => Payload::Control { decides: false },
     }
 }
 

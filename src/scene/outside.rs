@@ -106,7 +106,7 @@ fn ack(now: Micros, client: &OutsideNode) -> AckView {
 
 /// What became of its latest write to a partition.
 fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPartition) -> WriteView {
-    let stored = world.judge.latest_of(partition, node);
+    let stored = world.ledger.latest_of(partition, node);
     let (of, offset) = (partition.clone(), stored.map(|position| position.offset));
     let Some(write) = client.writes.get(partition) else {
         return WriteView { position: None, outcome: OutcomeView::Sent { partition: of, retried: false } };
@@ -125,7 +125,7 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
         },
         (Some(Answered::Acknowledged(last)), _) => {
             let position = stored.filter(|position| position.offset == last);
-            let fate = position.map(|position| world.judge.fate(partition, position)).unwrap_or_default();
+            let fate = position.map(|position| world.ledger.fate(partition, position)).unwrap_or_default();
             let offset = Some(last);
             let outcome = match (fate.aborted, fate.lost) {
                 (true, _) => OutcomeView::Aborted { partition: of, offset },

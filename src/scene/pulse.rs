@@ -1,6 +1,6 @@
 //! Fading rings around what just happened, and the arrow of a leadership that moved.
 
-use super::compose::Cast;
+use super::compose::NodeIndex;
 use super::layout::{End, Layout};
 use super::memory::Moved;
 use super::path::{Path, Point};
@@ -33,7 +33,7 @@ pub fn pulses<'a>(
     rate: u64,
     layout: &Layout,
     view: &ClusterView,
-    cast: &Cast,
+    node_index: &NodeIndex,
 ) -> Vec<Pulse> {
     let mut found = Vec::new();
     for entry in facts.take(200) {
@@ -44,7 +44,7 @@ pub fn pulses<'a>(
         if age < 0 {
             continue;
         }
-        if let Some((at, ink)) = place(entry, layout, view, cast) {
+        if let Some((at, ink)) = place(entry, layout, view, node_index) {
             let pulse = Pulse { at, ink, age: age as f64 / PULSE as f64 };
             if !found.iter().any(|p: &Pulse| p.at == at) {
                 found.push(pulse);
@@ -54,22 +54,22 @@ pub fn pulses<'a>(
     found
 }
 
-fn place(entry: &Entry, layout: &Layout, view: &ClusterView, cast: &Cast) -> Option<(Point, Ink)> {
+fn place(entry: &Entry, layout: &Layout, view: &ClusterView, node_index: &NodeIndex) -> Option<(Point, Ink)> {
     let replica = |partition, broker: i32, offset: i64| {
-        let column = cast.column(partition)?;
-        let row = cast.row(broker)?;
+        let column = node_index.column(partition)?;
+        let row = node_index.row(broker)?;
         let base = view.partition(partition)?.base_on(broker);
         Some(Point::new(layout.offset_x(column, base, offset), layout.cells_y(row)))
     };
     match &entry.fact {
-        Fact::RecordsRead { partition, .. } if cast.column(partition).is_some() => match cast.end(entry.node)? {
+        Fact::RecordsRead { partition, .. } if node_index.column(partition).is_some() => match node_index.end(entry.node)? {
             End::Consumer(index) => {
-                let leader = cast.row(view.partition(partition)?.leader?)?;
+                let leader = node_index.row(view.partition(partition)?.leader?)?;
                 Some((layout.client_line(End::Consumer(index), leader).end(), Ink::Consumer))
             }
             _ => None,
         },
-        Fact::RecordAcknowledged { .. } | Fact::BatchAcknowledged { .. } => match cast.writer(entry.node)? {
+        Fact::RecordAcknowledged { .. } | Fact::BatchAcknowledged { .. } => match node_index.writer(entry.node)? {
             writer @ (End::Producer(_) | End::Outside(_)) => Some((layout.client_line(writer, 0).at(0.0), Ink::Record)),
             _ => None,
         },
@@ -77,12 +77,12 @@ fn place(entry: &Entry, layout: &Layout, view: &ClusterView, cast: &Cast) -> Opt
             Some((replica(partition, entry.node.0, *to)?, Ink::Fault))
         }
         Fact::LeaderElected { partition, to, .. } if *to >= 0 => {
-            let column = layout.columns.get(cast.column(partition)?)?;
-            let row = layout.rows.get(cast.row(*to)?)?;
+            let column = layout.columns.get(node_index.column(partition)?)?;
+            let row = layout.rows.get(node_index.row(*to)?)?;
             Some((Point::new(column.cells + 4.0, row.y + role_y(layout)), Ink::Control))
         }
         Fact::IsrChanged { partition, .. } => {
-            let column = layout.columns.get(cast.column(partition)?)?;
+            let column = layout.columns.get(node_index.column(partition)?)?;
             Some((Point::new(column.lane.right() - 16.0, column.head.middle_y()), Ink::Control))
         }
         _ => None,
@@ -95,13 +95,13 @@ fn role_y(layout: &Layout) -> f64 {
 }
 
 /// The arrow between two rows and its opacity; `None` if the change is too old or the partition had no leader before.
-pub fn moved_line(moved: &Moved, now: Micros, rate: u64, layout: &Layout, cast: &Cast) -> Option<(Path, f64)> {
+pub fn moved_line(moved: &Moved, now: Micros, rate: u64, layout: &Layout, node_index: &NodeIndex) -> Option<(Path, f64)> {
     let age = screen_age(moved.at, now, rate);
     if !(0..MOVED).contains(&age) || layout.zoom > super::layout::Zoom::Bars {
         return None;
     }
-    let column = layout.columns.get(cast.column(&moved.partition)?)?;
-    let (from, to) = (layout.rows.get(cast.row(moved.from)?)?, layout.rows.get(cast.row(moved.to)?)?);
+    let column = layout.columns.get(node_index.column(&moved.partition)?)?;
+    let (from, to) = (layout.rows.get(node_index.row(moved.from)?)?, layout.rows.get(node_index.row(moved.to)?)?);
     let (a, b) = (from.y + role_y(layout), to.y + role_y(layout));
     let x = column.lane.x;
     let down = if b > a { 1.0 } else { -1.0 };

@@ -13,7 +13,7 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::kafka::record::{BatchKind, TopicPartition, is_internal};
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{NodeId, SECOND, SortedMap};
-use crate::world::fate::{Answer, Fate, Judge, OffsetAndEpoch, Sent};
+use crate::world::fate::{Answer, Fate, OffsetAndEpoch, RecordLedger, Sent};
 use crate::world::{ConsumerNode, World};
 use std::rc::Rc;
 
@@ -33,7 +33,7 @@ const OUTCOMES: usize = 3;
 
 /// What the view depends on besides the world.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Emphasis {
+pub struct ViewOptions {
     /// Slots of a replica, including the next one to be written ([`super::layout::Layout::slots`]).
     pub slots: usize,
     /// The highlighted record.
@@ -46,9 +46,9 @@ pub struct Emphasis {
     pub ports: SortedMap<i32, u16>,
 }
 
-impl Default for Emphasis {
+impl Default for ViewOptions {
     fn default() -> Self {
-        Emphasis { slots: 7, record: None, ends: SortedMap::new(), only: None, ports: SortedMap::new() }
+        ViewOptions { slots: 7, record: None, ends: SortedMap::new(), only: None, ports: SortedMap::new() }
     }
 }
 
@@ -68,14 +68,14 @@ pub fn ends(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
 }
 
 /// What the page shows of a world.
-pub fn view(world: &World, memory: &Memory, emphasis: &Emphasis) -> ClusterView {
+pub fn view(world: &World, memory: &Memory, options: &ViewOptions) -> ClusterView {
     let image = world.metadata();
-    let mut topics: Vec<TopicView> = image.map(|image| topics(world, image, memory, emphasis)).unwrap_or_default();
-    if let Some(only) = &emphasis.only {
+    let mut topics: Vec<TopicView> = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
+    if let Some(only) = &options.only {
         topics.iter_mut().for_each(|topic| topic.partitions.retain(|partition| partition.partition == *only));
         topics.retain(|topic| !topic.partitions.is_empty());
     }
-    let is_shown = |broker: &&Broker| emphasis.only.is_none() || topics.iter().any(|topic| topic.partitions[0].log_on(broker.id).is_some());
+    let is_shown = |broker: &&Broker| options.only.is_none() || topics.iter().any(|topic| topic.partitions[0].log_on(broker.id).is_some());
     let outside::Outside { writers, others, readers } = outside::read(world);
     let (members, free): (Vec<_>, Vec<_>) = readers.into_iter().partition(|(group, _)| group.is_some());
     let members = members.into_iter().filter_map(|(group, member)| Some((group?, member))).collect();
@@ -85,14 +85,14 @@ pub fn view(world: &World, memory: &Memory, emphasis: &Emphasis) -> ClusterView 
     let ungrouped = alone.map(|(node, c)| consumer(world, *node, c, &[])).chain(refused.map(|(node, c)| share::member(world, *node, c)));
     let mut view = ClusterView {
         controllers: controllers(world),
-        brokers: world.brokers.values().filter(is_shown).map(|b| broker(world, b, &topics, emphasis)).collect(),
+        brokers: world.brokers.values().filter(is_shown).map(|b| broker(world, b, &topics, options)).collect(),
         producers: producers(world),
         groups,
         ungrouped: ungrouped.chain(free.into_iter().map(|(_, reader)| reader)).collect(),
         outside: writers,
         more_outside: others,
         links: Vec::new(),
-        health: health(&topics, &world.judge),
+        health: health(&topics, &world.ledger),
         topics,
     };
     view.links = links(world, &view);
@@ -132,7 +132,7 @@ fn controllers(world: &World) -> Vec<ControllerView> {
     world.controllers.values().map(of).collect()
 }
 
-fn broker(world: &World, broker: &Broker, topics: &[TopicView], emphasis: &Emphasis) -> BrokerView {
+fn broker(world: &World, broker: &Broker, topics: &[TopicView], options: &ViewOptions) -> BrokerView {
     let node = NodeId(broker.id);
     let registration = world.metadata().and_then(|m| m.brokers.get(&broker.id));
     // A broker without a node under `/brokers/ids` is as good as fenced.
@@ -155,7 +155,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicView], emphasis: &Empha
     let is_simulated = world.created.as_ref().is_none_or(|cluster| cluster.start_ms.is_none());
     BrokerView {
         id: broker.id,
-        port: emphasis.ports.get(&broker.id).copied().or(is_simulated.then_some(PORT)),
+        port: options.ports.get(&broker.id).copied().or(is_simulated.then_some(PORT)),
         state,
         fenced,
         controller: broker.is_zk_controller(),
@@ -166,7 +166,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicView], emphasis: &Empha
     }
 }
 
-fn topics(world: &World, image: &MetadataImage, memory: &Memory, emphasis: &Emphasis) -> Vec<TopicView> {
+fn topics(world: &World, image: &MetadataImage, memory: &Memory, options: &ViewOptions) -> Vec<TopicView> {
     let mut shown: Vec<_> = image.topics.iter().filter(|(name, _)| !is_internal(name)).collect();
     // In the order of their creation, so that none moves when another is added.
     shown.sort_by_key(|(_, topic)| topic.id);
@@ -176,7 +176,7 @@ fn topics(world: &World, image: &MetadataImage, memory: &Memory, emphasis: &Emph
         .map(|(name, topic)| {
             let min_insync_replicas = world.min_insync_replicas(name);
             let partition = |(i, r): (usize, &Rc<PartitionRegistration>)| {
-                partition(world, &TopicPartition::new(name, i as i32), r, min_insync_replicas, memory, emphasis, with_cells)
+                partition(world, &TopicPartition::new(name, i as i32), r, min_insync_replicas, memory, options, with_cells)
             };
             TopicView {
                 name: name.clone(),
@@ -194,7 +194,7 @@ fn partition(
     registration: &PartitionRegistration,
     min_insync_replicas: i32,
     memory: &Memory,
-    emphasis: &Emphasis,
+    options: &ViewOptions,
     with_cells: bool,
 ) -> PartitionView {
     // As they are assigned: the first one alive would lead next.
@@ -203,11 +203,11 @@ fn partition(
     let brokers: Vec<&Broker> =
         world.brokers.values().filter(|b| registration.replicas.contains(&b.id) || b.replicas.contains_key(partition)).collect();
     let end = brokers.iter().filter_map(|b| b.log(partition)).map(Log::end_offset).max().unwrap_or(0);
-    let end = end.max(emphasis.ends.get(partition).copied().unwrap_or(0));
-    let base = (end - (emphasis.slots as i64 - 1)).max(0);
+    let end = end.max(options.ends.get(partition).copied().unwrap_or(0));
+    let base = (end - (options.slots as i64 - 1)).max(0);
     let leader_end = brokers.iter().find(|b| b.id == registration.leader).and_then(|b| b.log(partition)).map_or(0, Log::end_offset);
     let window = (base, leader_end);
-    let logs = brokers.iter().map(|b| Rc::new(replica(world, b, partition, registration, window, memory, emphasis, with_cells))).collect();
+    let logs = brokers.iter().map(|b| Rc::new(replica(world, b, partition, registration, window, memory, options, with_cells))).collect();
     PartitionView {
         partition: partition.clone(),
         leader: (registration.leader != NO_LEADER).then_some(registration.leader),
@@ -232,7 +232,7 @@ fn replica(
     registration: &PartitionRegistration,
     (common_base, leader_end): (i64, i64),
     memory: &Memory,
-    emphasis: &Emphasis,
+    options: &ViewOptions,
     with_cells: bool,
 ) -> ReplicaView {
     let live = broker.replicas.get(partition);
@@ -265,15 +265,15 @@ fn replica(
                     value: record.value.clone().filter(|_| data),
                     kind: batch.kind,
                     // A follower hears of the high watermark only with its next fetch, and the record is committed before.
-                    pending: live.is_some() && offset >= high_watermark && !world.judge.is_committed(partition, position),
+                    pending: live.is_some() && offset >= high_watermark && !world.ledger.is_committed(partition, position),
                     is_yours: record.id.is_some_and(|id| world.is_by_hand(id)),
-                    mark: emphasis.record.as_ref().is_some_and(|(p, at)| p == partition && *at == position).then_some(CellMark::Safe),
+                    mark: options.record.as_ref().is_some_and(|(p, at)| p == partition && *at == position).then_some(CellMark::Safe),
                 });
             }
         }
         if let Some(cut) = memory.cut(broker.id, partition).filter(|cut| world.now - cut.at <= CUT_SHOWN) {
-            let gone = cut.to.max(log.end_offset()).max(base)..cut.from.min(base + emphasis.slots as i64);
-            let lost = |offset| world.judge.lost().find(|(of, position)| *of == partition && position.offset == offset);
+            let gone = cut.to.max(log.end_offset()).max(base)..cut.from.min(base + options.slots as i64);
+            let lost = |offset| world.ledger.lost().find(|(of, position)| *of == partition && position.offset == offset);
             cells.extend(gone.map(|offset| CellView {
                 offset,
                 leader_epoch: lost(offset).map_or(-1, |(_, position)| position.epoch),
@@ -305,24 +305,24 @@ fn replica(
     }
 }
 
-fn standing(registration: &PartitionRegistration, broker: i32) -> Standing {
+fn standing(registration: &PartitionRegistration, broker: i32) -> ReplicaHealth {
     let held = |list: &[i32]| list.contains(&broker);
     if held(&registration.isr) {
-        Standing::InIsr
+        ReplicaHealth::InIsr
     } else if held(&registration.elr) {
-        Standing::InElr
+        ReplicaHealth::InElr
     } else if held(&registration.last_known_elr) {
-        Standing::LastKnown
+        ReplicaHealth::LastKnown
     } else if held(&registration.adding_replicas) {
-        Standing::Adding
+        ReplicaHealth::Adding
     } else {
-        Standing::Out
+        ReplicaHealth::Out
     }
 }
 
 /// What the producer card shows for a record.
 pub(super) fn outcome(world: &World, sent: &Sent) -> OutcomeView {
-    let judge = &world.judge;
+    let ledger = &world.ledger;
     let partition = sent.partition.clone();
     match &sent.answer {
         Answer::Sent { retried } => OutcomeView::Sent { partition, retried: *retried },
@@ -332,7 +332,7 @@ pub(super) fn outcome(world: &World, sent: &Sent) -> OutcomeView {
             OutcomeView::Unasked { partition, offset, gone: world.is_gone(sent) }
         }
         Answer::Acknowledged(position) => {
-            let fate = position.map(|position| judge.fate(&partition, position)).unwrap_or_default();
+            let fate = position.map(|position| ledger.fate(&partition, position)).unwrap_or_default();
             let offset = position.map(|position| position.offset);
             match fate {
                 Fate { aborted: true, .. } => OutcomeView::Aborted { partition, offset },
@@ -346,7 +346,7 @@ pub(super) fn outcome(world: &World, sent: &Sent) -> OutcomeView {
 
 fn producers(world: &World) -> Vec<Rc<ProducerView>> {
     let of = |(node, p): (&NodeId, &crate::world::ProducerNode)| {
-        let sends = world.judge.sends(*node).rev().filter(|sent| sent.is_answered() || p.client.has_sent(sent.record)).take(OUTCOMES);
+        let sends = world.ledger.sends(*node).rev().filter(|sent| sent.is_answered() || p.client.has_sent(sent.record)).take(OUTCOMES);
         let mut outcomes: Vec<_> = sends.map(|sent| (sent.record, outcome(world, sent))).collect();
         outcomes.reverse();
         let acks = match p.client.config().acks {
@@ -465,13 +465,13 @@ fn high_watermark(world: &World, partition: &TopicPartition) -> Option<i64> {
     world.brokers.get(&leader)?.replicas.get(partition).map(|r| r.high_watermark)
 }
 
-fn health(topics: &[TopicView], judge: &Judge) -> Health {
+fn health(topics: &[TopicView], ledger: &RecordLedger) -> Health {
     let count = |counter: Counter| topics.iter().flat_map(|t| &t.partitions).filter(|p| counter.counts(p)).count();
     Health {
         under_replicated: count(Counter::UnderReplicated),
         offline: count(Counter::Offline),
         under_min_isr: count(Counter::UnderMinIsr),
-        lost_after_ack: judge.lost().count(),
+        lost_after_ack: ledger.lost().count(),
     }
 }
 

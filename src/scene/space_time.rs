@@ -1,13 +1,13 @@
 //! A run as a space-time diagram: nodes are lanes, time runs along them, and messages are lines from lane to lane.
 
 use super::compose::Kind;
-use super::flight::{self, Cargo, Load};
+use super::flight::{self, Payload, RecordSpan};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
 use crate::lab::messages::{Message, Messages, Way};
-use crate::lab::why::{Moment, What};
+use crate::lab::why::{CauseStep, What};
 use crate::sim::network::Flight;
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId};
 use crate::world::World;
@@ -58,7 +58,7 @@ pub struct Line {
     /// The name of its request.
     pub api: &'static str,
     pub is_response: bool,
-    pub loads: Vec<Load>,
+    pub loads: Vec<RecordSpan>,
     /// Why its receiver left the records that it brought, if it did.
     pub ignored: Option<Ignored>,
     /// Whether it belongs to the chain.
@@ -117,10 +117,10 @@ pub struct TooLate {
 
 /// What is to be shown.
 #[derive(Clone, Copy, Debug)]
-pub struct Asked<'a> {
+pub struct DiagramInput<'a> {
     pub lab: &'a Lab,
     /// The chain that answers "Why?".
-    pub chain: &'a [&'a Moment],
+    pub chain: &'a [&'a CauseStep],
     /// Whose leaders are shown.
     pub partition: Option<&'a TopicPartition>,
     pub stretches: &'a [(Micros, Micros)],
@@ -165,7 +165,7 @@ pub fn stretches(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
 
 /// What is worth looking at when nobody says what: the record that was lost last, else the latest one.
 pub fn subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
-    let lost = lab.world().judge.lost().last().map(|(partition, position)| (partition.clone(), position));
+    let lost = lab.world().ledger.lost().last().map(|(partition, position)| (partition.clone(), position));
     let stored = |entry: &Rc<Entry>| match &entry.fact {
         Fact::Appended { partition, last_offset, leader_epoch, .. } => {
             Some((partition.clone(), OffsetAndEpoch { epoch: *leader_epoch, offset: *last_offset }))
@@ -176,7 +176,7 @@ pub fn subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
 }
 
 /// The partition that a chain is about.
-pub fn partition<'a>(chain: &[&'a Moment]) -> Option<&'a TopicPartition> {
+pub fn partition<'a>(chain: &[&'a CauseStep]) -> Option<&'a TopicPartition> {
     chain.iter().rev().find_map(|moment| fact(moment)?.fact.partition())
 }
 
@@ -189,7 +189,7 @@ pub fn may_move_leader(entry: &Entry, of: &TopicPartition) -> bool {
     }
 }
 
-fn fact(moment: &Moment) -> Option<&Rc<Entry>> {
+fn fact(moment: &CauseStep) -> Option<&Rc<Entry>> {
     if let What::Fact(entry) = &moment.what { Some(entry) } else { None }
 }
 
@@ -197,7 +197,7 @@ fn fact(moment: &Moment) -> Option<&Rc<Entry>> {
 struct Sent {
     api: &'static str,
     is_response: bool,
-    cargo: Cargo,
+    payload: Payload,
 }
 
 /// What was seen while the stretches were simulated once more.
@@ -212,14 +212,14 @@ struct Seen {
 }
 
 impl Seen {
-    fn watch(&mut self, asked: &Asked, (from, to): (Micros, Micros)) {
+    fn watch(&mut self, asked: &DiagramInput, (from, to): (Micros, Micros)) {
         let mut messages = Messages::default();
         // Nobody saw who led in the fold before.
         self.leading.clear();
         asked.lab.watch(from, to.min(asked.end_at), |world, facts| {
             let read = |flight: &Flight<Request, Response>, request: &Request, response: Option<&Response>| {
-                let cargo = flight::read(world, flight)?.cargo;
-                Some(Sent { api: request.name(), is_response: response.is_some(), cargo })
+                let payload = flight::read(world, flight)?.payload;
+                Some(Sent { api: request.name(), is_response: response.is_some(), payload })
             };
             self.messages.extend(messages.look(world, read));
             let is_noted = |entry: &&Entry| matches!(entry.fact, Fact::BecameLeader { .. } | Fact::FetchIgnored { .. });
@@ -285,7 +285,7 @@ impl Seen {
 }
 
 impl SpaceTime {
-    pub fn read(asked: &Asked) -> SpaceTime {
+    pub fn read(asked: &DiagramInput) -> SpaceTime {
         let (lab, chain) = (asked.lab, asked.chain);
         let mut seen = Seen::default();
         // After an act in the past, the later ones have yet to come.
@@ -334,7 +334,7 @@ impl SpaceTime {
             }
         }
         let mut numbered = BTreeSet::new();
-        let place = |(moment, brought): (&&Moment, &Option<usize>)| {
+        let place = |(moment, brought): (&&CauseStep, &Option<usize>)| {
             let line = brought.and_then(|at| index.get(&at).copied()).filter(|line| numbered.insert(*line));
             Some(Place { lane: lane(moment.node(lab.world())?)?, at: moment.at, line })
         };
@@ -360,8 +360,8 @@ impl SpaceTime {
 
 fn line(message: &Message<Sent>, lanes: (usize, usize), ignored: Option<Ignored>, is_cause: bool) -> Line {
     let Message { id, sent_at, arrives_at, seen_at, way, what, .. } = message;
-    let loads = match &what.cargo {
-        Cargo::Produce(loads) | Cargo::FetchResponse(loads) => loads.clone(),
+    let loads = match &what.payload {
+        Payload::Produce(loads) | Payload::FetchResponse(loads) => loads.clone(),
         _ => Vec::new(),
     };
     Line {
@@ -371,7 +371,7 @@ fn line(message: &Message<Sent>, lanes: (usize, usize), ignored: Option<Ignored>
         arrives_at: *arrives_at,
         seen_at: *seen_at,
         way: *way,
-        kind: Kind::of(&what.cargo),
+        kind: Kind::of(&what.payload),
         api: what.api,
         is_response: what.is_response,
         loads,
@@ -400,7 +400,7 @@ fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartit
 }
 
 /// What the chain says of a record that came too late.
-fn too_late(chain: &[&Moment], facts: &[Entry]) -> Option<TooLate> {
+fn too_late(chain: &[&CauseStep], facts: &[Entry]) -> Option<TooLate> {
     let told = || chain.iter().filter_map(|moment| fact(moment));
     told().find_map(|ignored| {
         let Fact::FetchIgnored { partition, base_offset, leads: true, .. } = &ignored.fact else { return None };

@@ -7,7 +7,7 @@ use crate::kafka::record::{RecordId, TopicPartition};
 use crate::lab::Lab;
 use crate::lab::facts::Facts;
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId, SortedMap};
-use crate::world::fate::{Judge, OffsetAndEpoch};
+use crate::world::fate::{OffsetAndEpoch, RecordLedger};
 use crate::world::trace::Entry;
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -197,10 +197,10 @@ struct Noted {
 }
 
 impl Noted {
-    fn judged(&self, judge: &Judge) -> (Micros, Mark) {
+    fn judged(&self, ledger: &RecordLedger) -> (Micros, Mark) {
         let mut mark = self.mark.clone();
         if let (Mark::Record { lost, .. }, Some((partition, position))) = (&mut mark, &self.position) {
-            *lost = judge.fate(partition, *position).lost;
+            *lost = ledger.fate(partition, *position).lost;
         }
         (self.at, mark)
     }
@@ -351,12 +351,12 @@ impl Chronicle {
 
     pub fn timeline(&self, run: &TimelineInput) -> Timeline {
         let TimelineInput { lab, commands, brokers, end_at, close_up } = *run;
-        let judge = &lab.world().judge;
+        let ledger = &lab.world().ledger;
         let given = lab.acts(lab.opening()).take_while(|(index, _)| *index < commands).map(|(_, act)| {
             let line: Rc<str> = act.command.to_string().into();
             (act.when.at, Mark::Command { line })
         });
-        let mut marks: Vec<(Micros, Mark)> = self.marks.iter().map(|noted| noted.judged(judge)).chain(given).collect();
+        let mut marks: Vec<(Micros, Mark)> = self.marks.iter().map(|noted| noted.judged(ledger)).chain(given).collect();
         marks.sort_by_key(|(at, _)| *at);
         let mut instants = Vec::new();
         let mut add = |at: Micros| {

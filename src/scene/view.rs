@@ -147,7 +147,7 @@ pub enum Role {
 
 /// How the controller lists a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum ReplicaHealth {
     InIsr,
     InElr,
     /// The last known leader, with ISR and ELR empty.
@@ -194,7 +194,7 @@ pub struct ReplicaView {
     pub leader_epoch: i32,
     /// Whether the controller lists it in the ISR.
     pub in_isr: bool,
-    pub standing: Standing,
+    pub standing: ReplicaHealth,
     pub start_offset: i64,
     /// The log end offset (LEO).
     pub end_offset: i64,

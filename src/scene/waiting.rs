@@ -84,7 +84,7 @@ pub fn partition(world: &World, view: &ClusterView, partition: &TopicPartition) 
             let mut eligible = column.eligible();
             eligible.sort();
             let logs = eligible.iter().filter_map(|id| world.brokers.get(id)?.log(partition));
-            let at_stake = world.judge.missing_in(partition, logs).len().saturating_sub(world.judge.lost_of(partition));
+            let at_stake = world.ledger.missing_in(partition, logs).len().saturating_sub(world.ledger.lost_of(partition));
             let is_last_known = column.isr.is_empty() && column.elr.is_empty();
             waits.push(Waiting::Leader { partition: name(), eligible, is_last_known, at_stake });
         }
@@ -130,7 +130,7 @@ fn high_watermark(world: &World, column: &PartitionView, leader: i32) -> Option<
 /// What a producer is waiting for.
 pub fn producer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
     let Some(producer) = world.producer(node) else { return Vec::new() };
-    let open = world.judge.sends(node).filter(|sent| !sent.is_answered() && producer.client.has_sent(sent.record));
+    let open = world.ledger.sends(node).filter(|sent| !sent.is_answered() && producer.client.has_sent(sent.record));
     let partitions: BTreeSet<&TopicPartition> = open.map(|sent| &sent.partition).collect();
     partitions.into_iter().flat_map(|partition| write(world, view, node, partition)).collect()
 }
@@ -138,7 +138,7 @@ pub fn producer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
 /// What a record waits for that a producer sent.
 pub fn record(world: &World, view: &ClusterView, id: RecordId) -> Vec<Waiting> {
     let node = NodeId(id.producer);
-    let sent = world.judge.sends(node).find(|sent| sent.record == id && !sent.is_answered());
+    let sent = world.ledger.sends(node).find(|sent| sent.record == id && !sent.is_answered());
     sent.map(|sent| write(world, view, node, &sent.partition)).unwrap_or_default()
 }
 

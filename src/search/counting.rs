@@ -1,8 +1,8 @@
 //! "How likely is it?" as the page asks: runs of a plan, and the same ones with another setting, are counted in turn. Any of them can be looked at.
 
-use super::Wrong;
+use super::SearchError;
 use super::inquiry::{Clock, News, Wish};
-use super::odds::{Odds, Outcome, Plan, Turn};
+use super::odds::{Odds, Outcome, Plan, PointOfNoReturn};
 use super::remedy::{Remedy, other_acks};
 use super::report::Share;
 use crate::sim::Micros;
@@ -31,11 +31,11 @@ pub struct Counting {
     /// The run to be shown next.
     wanted: Option<Outcome>,
     /// From when on nothing could save the record of the run that was shown, while that is looked for; and the index of its setting.
-    turn: Option<(usize, Turn)>,
+    turn: Option<(usize, PointOfNoReturn)>,
 }
 
 impl Counting {
-    pub(super) fn new(scenario: &str, plan: &Plan, runs: usize) -> Result<Counting, Wrong> {
+    pub(super) fn new(scenario: &str, plan: &Plan, runs: usize) -> Result<Counting, SearchError> {
         let settings = match other_acks(scenario) {
             Some((own, Remedy { setting, scenario: other })) => {
                 // The run may not be possible with the other one.

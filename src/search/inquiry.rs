@@ -6,7 +6,7 @@ use super::odds::{Outcome, Plan};
 use super::remedy::{Remedy, remedies};
 use super::report::{Level, Question, Report, Share};
 use super::schedule::Found;
-use super::{Search, Wrong};
+use super::{Search, SearchError};
 use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 
@@ -105,7 +105,7 @@ pub enum Inquiry {
 impl Inquiry {
     /// # Errors
     /// What is wrong with the question.
-    pub fn new(task: Task) -> Result<Inquiry, Wrong> {
+    pub fn new(task: Task) -> Result<Inquiry, SearchError> {
         let (stage, search) = match task {
             Task::Price(question) => (Stage::Price, Search::new(Question { faults: 0, random: 0, ..question }, Share::ALL)?),
             Task::Search(question) => (Stage::Search, Search::new(question, Share::ALL)?),

@@ -14,7 +14,7 @@ const LONG: Micros = SECOND;
 
 /// A fault at an instant: one square of the grid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Square {
+pub(super) struct FaultAt {
     pub(super) when: When,
     /// By its index.
     pub(super) fault: usize,
@@ -73,7 +73,7 @@ impl Instants {
     }
 
     /// The squares of this run. At its very beginning, when the last fault strikes, only faults after that one count: the order makes no difference.
-    pub(super) fn squares(&self, faults: &[Rc<Fault>], last: Option<usize>) -> Vec<Square> {
+    pub(super) fn squares(&self, faults: &[Rc<Fault>], last: Option<usize>) -> Vec<FaultAt> {
         let mut squares = Vec::new();
         for (fault, of) in faults.iter().enumerate() {
             let mut at = Vec::new();
@@ -94,7 +94,7 @@ impl Instants {
             }
             at.sort_by_key(|when| order(*when));
             at.dedup();
-            squares.extend(at.into_iter().map(|when| Square { when, fault }));
+            squares.extend(at.into_iter().map(|when| FaultAt { when, fault }));
         }
         squares
     }

@@ -21,12 +21,12 @@ use crate::lab::runner::{self, LineError};
 use crate::sim::{EPOCH, Micros};
 use crate::world::World;
 use crate::world::account::{self, Account};
-use crate::world::act::Refusal;
+use crate::world::apply::Refusal;
 use crate::world::command::{Command, Promise};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::grammar::{Expected, ParseError};
 use fault::{Fault, Role};
-use instants::{Instants, Square, order};
+use instants::{FaultAt, Instants, order};
 use outline::Outline;
 use report::{Level, Question, Report, Share, Tally};
 use run::Run;
@@ -36,7 +36,7 @@ use std::rc::Rc;
 
 /// Why there can be no search.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Wrong {
+pub enum SearchError {
     /// A line of the scenario.
     Scenario(usize, LineError),
     /// What clients should do meanwhile.
@@ -68,7 +68,7 @@ struct Branch {
     schedule: Schedule,
     key: Key,
     /// Those still to be tried, the first one last, with their indexes.
-    squares: Vec<(usize, Square)>,
+    squares: Vec<(usize, FaultAt)>,
     tally: Tally,
 }
 
@@ -85,7 +85,7 @@ pub struct Search {
     faults: Vec<Rc<Fault>>,
     lasts: Micros,
     /// All cases of one fault.
-    squares: Vec<Square>,
+    squares: Vec<FaultAt>,
     /// What was lost before the search began.
     lost: Vec<(TopicPartition, OffsetAndEpoch)>,
     running: Option<Running>,
@@ -105,9 +105,9 @@ impl Search {
     ///
     /// # Errors
     /// What is wrong with the question.
-    pub fn new(mut question: Question, share: Share) -> Result<Search, Wrong> {
+    pub fn new(mut question: Question, share: Share) -> Result<Search, SearchError> {
         let base = world(&question.scenario)?;
-        let mut nodes = fault::nodes(&base, &question.nodes).map_err(Wrong::Nodes)?;
+        let mut nodes = fault::nodes(&base, &question.nodes).map_err(SearchError::Nodes)?;
         let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
         let other_roles = Role::ALL.into_iter().filter(|role| is_left_out(role.nodes(&base))).collect();
         nodes.retain(|node| !question.spared.contains(&base.name(*node).to_string()));
@@ -117,7 +117,8 @@ impl Search {
         let mut meanwhile = Vec::new();
         for line in &question.meanwhile {
             meanwhile.push(
-                Command::parse(line).map_err(|error| Wrong::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))))?,
+                Command::parse(line)
+                    .map_err(|error| SearchError::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))))?,
             );
         }
         let promise = promise(&question.promise)?;
@@ -131,7 +132,7 @@ impl Search {
         let mut begun = base.clone();
         begun.give(&meanwhile).map_err(|(index, refusal)| {
             let line = question.meanwhile.get(index).cloned().unwrap_or_default();
-            Wrong::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
+            SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
         })?;
         let run = begun.clone();
         let instants = Some(Instants::new(&run.world, &faults, question.every_step));
@@ -178,7 +179,7 @@ impl Search {
     ///
     /// # Errors
     /// What is wrong with the question.
-    pub fn resume(kept: Report) -> Result<Search, Wrong> {
+    pub fn resume(kept: Report) -> Result<Search, SearchError> {
         let share = kept.shares.first().copied().unwrap_or(Share::ALL);
         let search = Search::new(kept.question.clone(), share)?;
         Ok(Search { kept: Some(kept), ..search })
@@ -228,7 +229,7 @@ impl Search {
     }
 
     /// The schedule in which only this fault strikes.
-    fn schedule_of(&self, Square { when, fault }: Square) -> Schedule {
+    fn schedule_of(&self, FaultAt { when, fault }: FaultAt) -> Schedule {
         let strike = Strike { when, fault: self.faults[fault].clone(), lasts: self.lasts };
         Schedule { meanwhile: self.meanwhile.clone(), strikes: vec![strike] }
     }
@@ -240,7 +241,7 @@ impl Search {
     }
 
     /// Runs a schedule to the end, and gives the cases with one fault more. `None` if one of its faults is not possible.
-    fn followed(&self, schedule: &Schedule) -> Option<(Run, Vec<Square>)> {
+    fn followed(&self, schedule: &Schedule) -> Option<(Run, Vec<FaultAt>)> {
         let mut run = schedule.play(&self.base)?;
         let mut instants = Instants::new(&run.world, &self.faults, self.report.question.every_step);
         run.advance(usize::MAX, |world, facts| instants.hear(world, facts));
@@ -332,7 +333,7 @@ impl Search {
             }
         } else if self.branches.is_empty() {
             self.squares = squares;
-            let told = |square: &Square| report::Square { fault: square.fault, at: square.when.at - EPOCH, tally: None };
+            let told = |square: &FaultAt| report::Square { fault: square.fault, at: square.when.at - EPOCH, tally: None };
             self.report.squares = self.squares.iter().map(told).collect();
             let next = self.share.range(self.squares.len()).len() as u64;
             self.tried(Tally { next, ..tally });
@@ -452,7 +453,7 @@ impl Search {
 ///
 /// # Errors
 /// What is wrong with the line.
-pub fn promise(line: &str) -> Result<Promise, Wrong> {
+pub fn promise(line: &str) -> Result<Promise, SearchError> {
     let error = match Command::parse(line) {
         Ok(Command::Promise(promise)) => return Ok(promise),
         Ok(_) => {
@@ -461,24 +462,24 @@ pub fn promise(line: &str) -> Result<Promise, Wrong> {
         }
         Err(error) => error,
     };
-    Err(Wrong::Promise(line.into(), Box::new(LineError::Unreadable(error))))
+    Err(SearchError::Promise(line.into(), Box::new(LineError::Unreadable(error))))
 }
 
 /// The world in which a scenario ends.
-fn world(scenario: &str) -> Result<World, Wrong> {
+fn world(scenario: &str) -> Result<World, SearchError> {
     let runner::Outcome { mut world, stopped, .. } = runner::run(scenario);
     if let Some((line, why)) = stopped {
-        return Err(Wrong::Scenario(line, why));
+        return Err(SearchError::Scenario(line, why));
     }
     if world.created.is_none() {
-        return Err(Wrong::Scenario(1, LineError::Refused(Refusal::ClusterFirst)));
+        return Err(SearchError::Scenario(1, LineError::Refused(Refusal::ClusterFirst)));
     }
     world.facts.clear();
     Ok(world)
 }
 
 /// Sorts squares by time, the first one last.
-fn in_order(mut squares: Vec<(usize, Square)>) -> Vec<(usize, Square)> {
+fn in_order(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
     squares.sort_by_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
     squares
 }

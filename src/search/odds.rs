@@ -1,7 +1,7 @@
 //! "How likely is it?" Many runs of one plan, such as a rolling restart. In each, whoever carries it out is a little faster or slower. Some lose a
 //! record, and by when.
 
-use super::Wrong;
+use super::SearchError;
 use super::report::Share;
 use super::traffic::{key_for, senders};
 use crate::lab::routine::{OUTAGE, Routine};
@@ -9,7 +9,7 @@ use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
 use crate::world::World;
 use crate::world::account::lost;
-use crate::world::act::CommandId;
+use crate::world::apply::CommandId;
 use crate::world::command::{Command, Rate, Send, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
 use serde::{Deserialize, Serialize};
@@ -101,7 +101,7 @@ impl Odds {
     ///
     /// # Errors
     /// A line of the scenario.
-    pub fn new(scenario: &str, plan: &Plan, share: Share) -> Result<Odds, Wrong> {
+    pub fn new(scenario: &str, plan: &Plan, share: Share) -> Result<Odds, SearchError> {
         let base = super::world(scenario)?;
         let (lost, plan) = (lost(&base), plan.routine(&base));
         Ok(Odds { scenario: scenario.to_owned(), lost, base, plan, share, attempt: None, outcomes: Vec::new() })
@@ -139,7 +139,7 @@ impl Odds {
     }
 
     /// Begins to look for that instant, portion by portion.
-    pub(super) fn turn(&self, outcome: &Outcome) -> Option<Turn> {
+    pub(super) fn turn(&self, outcome: &Outcome) -> Option<PointOfNoReturn> {
         let lost_at = outcome.lost_at? + EPOCH;
         let mut run = Attempt::new(&self.base, &self.plan, outcome.number);
         let mut steps = 0;
@@ -147,12 +147,12 @@ impl Odds {
             run.step(&self.lost).then(|| steps += 1)?;
         }
         let record = lost(&run.world).into_iter().find(|record| !self.lost.contains(record))?;
-        let turn = Turn { number: outcome.number, lost_at, record, open: 0, decided: steps, at: run.world.now - EPOCH };
-        self.is_decided(&turn, steps).map(|at| Turn { at, ..turn })
+        let turn = PointOfNoReturn { number: outcome.number, lost_at, record, open: 0, decided: steps, at: run.world.now - EPOCH };
+        self.is_decided(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
     }
 
     /// Halves the stretch in which the instant can be. False once it is known.
-    pub(super) fn narrow(&self, turn: &mut Turn) -> bool {
+    pub(super) fn narrow(&self, turn: &mut PointOfNoReturn) -> bool {
         if turn.open + 1 >= turn.decided {
             return false;
         }
@@ -166,7 +166,7 @@ impl Odds {
     }
 
     /// When so many steps of the run were done, if every continuation from there loses the record.
-    fn is_decided(&self, turn: &Turn, after: usize) -> Option<Micros> {
+    fn is_decided(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
         let mut run = Attempt::new(&self.base, &self.plan, turn.number);
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
@@ -182,7 +182,7 @@ impl Odds {
 
 /// The instant from which on nothing could save a record, as far as it is known.
 #[derive(Clone, Debug)]
-pub(super) struct Turn {
+pub(super) struct PointOfNoReturn {
     number: u64,
     lost_at: Micros,
     record: (TopicPartition, OffsetAndEpoch),
@@ -246,7 +246,7 @@ impl Attempt {
     fn look(&mut self, lost_before: &Lost) -> bool {
         if !self.world.facts.is_empty() {
             self.world.facts.clear();
-            let is_lost = self.world.judge.lost().next().is_some() && lost(&self.world).iter().any(|record| !lost_before.contains(record));
+            let is_lost = self.world.ledger.lost().next().is_some() && lost(&self.world).iter().any(|record| !lost_before.contains(record));
             self.lost_at = if is_lost { self.lost_at.or(Some(self.world.now)) } else { None };
         }
         true

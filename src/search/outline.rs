@@ -45,7 +45,7 @@ pub(super) fn of_node(world: &World, node: NodeId) -> u64 {
     } else if let Some(controller) = world.controllers.get(&node.0) {
         (controller.is_active, controller.committed().end_offset).hash(&mut state);
     } else if let Some(client) = world.clients.get(&node) {
-        for sent in world.judge.sends(node).filter(|sent| !sent.is_answered()) {
+        for sent in world.ledger.sends(node).filter(|sent| !sent.is_answered()) {
             let stage = match sent.answer {
                 Answer::Sent { retried } => u8::from(retried),
                 _ => 2,
@@ -118,7 +118,7 @@ impl Outline {
         colours.sort();
         let records = image.into_iter().flat_map(|image| partitions(image));
         let records: Vec<_> =
-            records.map(|(partition, _)| (world.judge.acknowledged(&partition), world.judge.lost_of(&partition))).collect();
+            records.map(|(partition, _)| (world.ledger.acknowledged(&partition), world.ledger.lost_of(&partition))).collect();
         let commands = run.busy_until.iter().filter(|at| **at > world.now);
         let all = hash((colours, records, commands.clone().count()));
         let arrivals = world.messages().filter(|(flight, ..)| !flight.held && counts(flight.from) && counts(flight.to));

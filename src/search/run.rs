@@ -6,7 +6,7 @@ use crate::kafka::record::RecordId;
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::account::Account;
-use crate::world::act::Refusal;
+use crate::world::apply::Refusal;
 use crate::world::command::{Command, When};
 use crate::world::trace::Entry;
 use std::rc::Rc;
@@ -119,7 +119,7 @@ impl Run {
 
 fn unanswered(world: &World) -> Vec<RecordId> {
     let running = world.producers().filter(|(node, _)| world.is_up(**node));
-    running.flat_map(|(node, _)| world.judge.sends(*node)).filter(|sent| !sent.is_answered()).map(|sent| sent.record).collect()
+    running.flat_map(|(node, _)| world.ledger.sends(*node)).filter(|sent| !sent.is_answered()).map(|sent| sent.record).collect()
 }
 
 /// How many consumers have no position. One that was restarted waits for its group, and may then read again what it had read.

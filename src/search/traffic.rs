@@ -36,7 +36,7 @@ pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, TopicPartiti
     let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
     let first = || weakest(world, topics(world).next()?);
     let sends = |(node, producer): (&NodeId, &ProducerNode)| {
-        let latest = world.judge.sends(*node).next_back().map(|sent| sent.partition.clone());
+        let latest = world.ledger.sends(*node).next_back().map(|sent| sent.partition.clone());
         topic.and_then(|topic| weakest(world, topic)).or(latest).or_else(first).map(|partition| (producer.name.clone(), partition))
     };
     running.filter_map(sends).collect()
@@ -46,7 +46,7 @@ pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, TopicPartiti
 pub fn has_something_to_lose(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
     !senders(world, None).is_empty()
-        || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.judge.acknowledged(&partition) > 0)
+        || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged(&partition) > 0)
 }
 
 /// The topics of applications.

@@ -7,7 +7,7 @@ use super::{Arg, Kind, Lang, Particle, Rich, list, particle};
 use crate::kafka::config::{ConfigError, ConfigType, Expectation, Scope, Valid};
 use crate::lab::link::LinkError;
 use crate::lab::player::LineError;
-use crate::world::act::{Refusal, Requirement};
+use crate::world::apply::{Refusal, Requirement};
 use crate::world::grammar::{Expected, ParseError};
 use crate::world::store::Unreadable;
 

@@ -31,7 +31,7 @@ pub enum Voice {
 
 /// A fact in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct Sentence {
     pub voice: Voice,
     /// The speaker, the two ends of a link, or the partition that the controller decided on.
     pub who: String,
@@ -54,7 +54,7 @@ pub fn new_facts(lang: Lang, count: usize, or_more: bool) -> String {
 }
 
 /// Tells a fact that happened at `now`. `who` is the speaker's name; `name` finds the name of any node.
-pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> Told {
+pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> Sentence {
     use Arg::{Broker, Code, Ids, Name, Text};
     let by = |voice| move |en: &'static str, ko: &'static str, args: &[Arg]| (voice, say(lang, en, ko, args));
     let (producer, consumer) = (by(Voice::Producer), by(Voice::Consumer));
@@ -427,7 +427,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         }
         _ => who.to_owned(),
     };
-    Told { voice, who, said }
+    Sentence { voice, who, said }
 }
 
 /// Tells what somebody has made happen to a client's request.

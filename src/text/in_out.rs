@@ -4,7 +4,7 @@ use super::errors::valid;
 use super::say::{broker_names, say};
 use super::{Arg, Lang, Rich, Word, list};
 use crate::world::paste::{Broker, Expected, Paste, Problem, Remark, Topic};
-use crate::world::take_away::Note;
+use crate::world::shell_scripts::Note;
 
 /// How many brokers are listed by name.
 const LISTED: usize = 12;

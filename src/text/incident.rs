@@ -4,7 +4,7 @@ use super::in_out::more;
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names, date, fill, lasted, list, second_of_day, time_of_day};
 use crate::incident::events::{BrokerEvent, Event, events};
-use crate::incident::replica::Standing;
+use crate::incident::replica::ClusterHealth;
 use crate::incident::report::{Election, Gone, Handover, Id, Outage, Report, Risk, Span};
 use crate::incident::simulate::Simulation;
 use crate::incident::why::{Cause, Step, step};
@@ -604,8 +604,8 @@ pub fn event_title(lang: Lang, event: &Event) -> String {
 }
 
 /// How the cluster stands.
-pub fn standing(lang: Lang, standing: &Standing) -> Rich {
-    let Standing { partitions, without_leader, under_min_isr, under_replicated, active_brokers } = *standing;
+pub fn standing(lang: Lang, standing: &ClusterHealth) -> Rich {
+    let ClusterHealth { partitions, without_leader, under_min_isr, under_replicated, active_brokers } = *standing;
     let count = [without_leader, under_min_isr, under_replicated].into_iter().find(|count| *count > 0).unwrap_or(0);
     let args = [Arg::Text(&count), Arg::Text(&partitions)];
     match (without_leader, under_min_isr, under_replicated) {

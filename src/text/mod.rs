@@ -37,7 +37,7 @@ pub use caption::{caption, caption_time, reading_time, reason};
 pub use configs::{Effect, config_effect};
 pub use errors::{line_error, link_error};
 use facts::record;
-pub use facts::{Told, Voice, new_facts, tell};
+pub use facts::{Sentence, Voice, new_facts, tell};
 pub use help::help;
 pub use josa::{Particle, particle};
 pub use live::{

@@ -1,6 +1,6 @@
 //! What the page says around questions; their own words stand in their folders.
 
-use super::facts::{Told, Voice};
+use super::facts::{Sentence, Voice};
 use super::rich::Arg::{Broker, Code, Ids, Name, Text};
 use super::say::say;
 use super::{Lang, Rich, span};
@@ -10,7 +10,7 @@ use crate::world::World;
 use crate::world::command::{Command, NodeName};
 
 /// A command of a question's story: it happens, and nobody is said to have done it. `acks` is the producer's.
-pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Told {
+pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Sentence {
     let say = |en: &'static str, ko: &'static str, args: &[super::Arg]| say(lang, en, ko, args);
     let node = |name: &NodeName| match name {
         NodeName::Node(id) => world.name(NodeId(*id)),
@@ -35,7 +35,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
         Command::PowerLoss { node: name, .. } => (node(name), say("loses power", "전원 꺼짐", &[])),
         Command::LoseDisk { node: name } => (node(name), say("loses its disk", "디스크 유실", &[])),
         Command::After { delay, command } => {
-            let Told { who, said, .. } = happens(lang, world, command, acks);
+            let Sentence { who, said, .. } = happens(lang, world, command, acks);
             (who.as_str().into(), said.and(say(", %0 later", " (%0 뒤)", &[Text(&span(lang, *delay))])))
         }
         Command::Start { node: NodeName::Node(id), .. } => (world.name(NodeId(*id)), say("starts again", "다시 시작", &[])),
@@ -71,7 +71,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
         Command::Partitions { topic, count } => (topic.clone(), say("gets more partitions: %0", "파티션을 %0개로 늘림", &[Text(count)])),
         other => ("".into(), say("%0", "%0", &[Code(other)])),
     };
-    Told { voice: Voice::You, who: who.to_string(), said }
+    Sentence { voice: Voice::You, who: who.to_string(), said }
 }
 
 /// Which question of how many is open.

@@ -5,7 +5,7 @@ use super::say::say;
 use super::{Arg, Lang, Rich, Word, clock, line_error, list, span};
 use crate::kafka::record::TopicPartition;
 use crate::lab::review::Review;
-use crate::search::Wrong;
+use crate::search::SearchError;
 use crate::search::fault::{Kind, Role};
 use crate::search::report::{Level, Square, Tally};
 use crate::search::schedule::Step;
@@ -245,13 +245,13 @@ pub fn instants(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
 }
 
 /// Why there can be no search.
-pub fn wrong(lang: Lang, wrong: &Wrong) -> Rich {
+pub fn wrong(lang: Lang, wrong: &SearchError) -> Rich {
     match wrong {
-        Wrong::Scenario(line, why) => {
+        SearchError::Scenario(line, why) => {
             say(lang, "Line %0 of this run: ", "이 실행의 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, why))
         }
-        Wrong::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).and(line_error(lang, why)),
-        Wrong::Nodes(why) => Rich::plain(why),
-        Wrong::Promise(_, why) => line_error(lang, why),
+        SearchError::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).and(line_error(lang, why)),
+        SearchError::Nodes(why) => Rich::plain(why),
+        SearchError::Promise(_, why) => line_error(lang, why),
     }
 }

@@ -8,13 +8,13 @@ use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::TopicPartition;
 use crate::lab::messages::Way;
-use crate::lab::why::{Moment, What};
-use crate::scene::flight::Load;
+use crate::lab::why::{CauseStep, What};
+use crate::scene::flight::RecordSpan;
 use crate::scene::space_time::{Ignored, Line, TooLate};
 use crate::world::World;
 
 /// What stands beside a moment of the chain, where there is room for a few words. Its lane says who, and the chain says everything.
-pub fn beside(lang: Lang, world: &World, moment: &Moment) -> Option<Rich> {
+pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
     use Arg::{Broker, Code, Text};
     let entry = match &moment.what {
         What::Command(command) => return Some(say(lang, "%0", "%0", &[Code(command)])),
@@ -61,7 +61,7 @@ pub fn ignored(lang: Lang, why: Ignored, by: &str) -> String {
 /// A message in words: what it is, from where to where, what it carries, and what became of it.
 pub fn message(lang: Lang, line: &Line, [from, to]: [&str; 2]) -> String {
     let response = if line.is_response { lang.pick(" response", " 응답") } else { "" };
-    let carried = |load: &Load| match (load.offset, &load.partition) {
+    let carried = |load: &RecordSpan| match (load.offset, &load.partition) {
         (Some(first), partition) => records(partition, first, first + load.records - 1),
         (None, partition) => partition.to_string(),
     };

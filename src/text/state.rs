@@ -4,7 +4,7 @@ use super::say::say;
 use super::{Arg, Lang, Word};
 use crate::kafka::controller::quorum::QuorumRole;
 use crate::kafka::group::state::GroupState;
-use crate::scene::view::{BrokerState, ControllerView, Standing};
+use crate::scene::view::{BrokerState, ControllerView, ReplicaHealth};
 
 /// A broker's state.
 pub fn broker_state(state: BrokerState) -> Word {
@@ -54,12 +54,12 @@ pub fn replicas(lang: Lang, replicas: &[i32], isr: &[i32]) -> String {
 }
 
 /// How a replica stands to the ISR.
-pub fn standing(standing: Standing) -> Word {
+pub fn standing(standing: ReplicaHealth) -> Word {
     match standing {
-        Standing::InIsr => Word::InIsr,
-        Standing::InElr => Word::InElr,
-        Standing::LastKnown => Word::LastKnown,
-        Standing::Adding => Word::Adding,
-        Standing::Out => Word::NotInIsr,
+        ReplicaHealth::InIsr => Word::InIsr,
+        ReplicaHealth::InElr => Word::InElr,
+        ReplicaHealth::LastKnown => Word::LastKnown,
+        ReplicaHealth::Adding => Word::Adding,
+        ReplicaHealth::Out => Word::NotInIsr,
     }
 }

@@ -1,6 +1,6 @@
 //! The sentences about two runs, such as a run and its twin: how both went, and what only one of them has.
 
-use super::facts::{Told, record, tell};
+use super::facts::{Sentence, record, tell};
 use super::say::say;
 use super::{Arg, Kind, Lang, Rich, clock, list, moment, span};
 use crate::kafka::fact::Fact;
@@ -97,7 +97,7 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich
     let run = runs[*side as usize];
     let said = |side: Side, entry: &Entry| {
         let name = |node| runs[side as usize].world().name(node).to_string();
-        let Told { who, said, .. } = tell(lang, &entry.fact, &name(entry.node), entry.at, &name);
+        let Sentence { who, said, .. } = tell(lang, &entry.fact, &name(entry.node), entry.at, &name);
         stated(lang, &who, said)
     };
     let letter = letter_of(*side);

@@ -1,23 +1,23 @@
 //! The lines of a chain that answers "Why?".
 
-use super::facts::{Told, Voice, tell};
+use super::facts::{Sentence, Voice, tell};
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::timer::{BrokerTimer, ControllerTimer, GroupTimer, Timer, ZkTimer, ZooKeeperTimer};
-use crate::lab::why::{Moment, What};
+use crate::lab::why::{CauseStep, What};
 use crate::sim::NodeId;
 use crate::world::command::{Command, Outside, Send};
 use crate::world::trace::Entry;
 use crate::world::{ClientNode, World};
 
 /// A moment of a chain in words.
-pub fn moment(lang: Lang, world: &World, moment: &Moment) -> Told {
+pub fn moment(lang: Lang, world: &World, moment: &CauseStep) -> Sentence {
     let name = |node: NodeId| world.name(node).to_string();
     match &moment.what {
         What::Command(command) => {
-            Told { voice: Voice::You, who: lang.pick("You", "나").to_owned(), said: act(lang, command, moment.acks.as_deref()) }
+            Sentence { voice: Voice::You, who: lang.pick("You", "나").to_owned(), said: act(lang, command, moment.acks.as_deref()) }
         }
         What::Outside(client, input) => {
             let args = [Arg::Code(&request_name(input))];
@@ -26,16 +26,18 @@ pub fn moment(lang: Lang, world: &World, moment: &Moment) -> Told {
                 Outside::Request { .. } => say(lang, "sends %0", "%0 요청을 보냄", &args),
                 Outside::Close { .. } => say(lang, "closes its connection", "연결을 닫음", &[]),
             };
-            Told { voice: Voice::Producer, who: client.to_string(), said }
+            Sentence { voice: Voice::Producer, who: client.to_string(), said }
         }
-        What::Timer(node, timer) => Told { voice: voice_of(world, *node), who: name(*node), said: Rich::plain(timer_words(lang, *timer)) },
+        What::Timer(node, timer) => {
+            Sentence { voice: voice_of(world, *node), who: name(*node), said: Rich::plain(timer_words(lang, *timer)) }
+        }
         What::Fact(entry) => {
             let told = tell(lang, &entry.fact, &name(entry.node), entry.at, &name);
             let said = match more(lang, world, &entry.fact, moment).or_else(|| in_its_log(lang, world, entry)) {
                 Some(more) => told.said.and(more),
                 None => told.said,
             };
-            Told { said, ..told }
+            Sentence { said, ..told }
         }
     }
 }
@@ -56,7 +58,7 @@ fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
 }
 
 /// What a chain knows of a fact besides the fact itself.
-fn more(lang: Lang, world: &World, fact: &Fact, moment: &Moment) -> Option<Rich> {
+fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Rich> {
     match fact {
         Fact::LeaderElected { .. } if !moment.passed_over.is_empty() => Some(say(
             lang,
@@ -65,7 +67,7 @@ fn more(lang: Lang, world: &World, fact: &Fact, moment: &Moment) -> Option<Rich>
             &[Arg::Name(&broker_names(lang, &moment.passed_over))],
         )),
         Fact::LeaderElected { partition, from: from @ 0.., to: to @ 0.., leader_epoch, unclean: false } if from != to => {
-            let has_all = world.judge.failover(partition, *leader_epoch)?.kept.is_some() && world.judge.lost_of(partition) == 0;
+            let has_all = world.ledger.failover(partition, *leader_epoch)?.kept.is_some() && world.ledger.lost_of(partition) == 0;
             has_all.then(|| {
                 say(
                     lang,

@@ -21,7 +21,7 @@ use crate::kafka::log::Log;
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{RecordId, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
-use history::{History, Moment};
+use history::{FactAt, History};
 use holes::Holes;
 use report::longest;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -115,7 +115,7 @@ pub struct Account {
     /// How often each client got each error.
     errors: SortedMap<(&'static str, NodeId), u64>,
     /// Partitions without a leader, and since when.
-    offline: SortedMap<TopicPartition, Moment>,
+    offline: SortedMap<TopicPartition, FactAt>,
     /// The group that a member has just left on its own.
     left: Option<Rc<str>>,
     worst: Worst,
@@ -137,16 +137,16 @@ pub struct Account {
 impl Account {
     /// Begins at this instant, with everybody who writes or reads now.
     pub fn begin(world: &World) -> Account {
-        let stored_before = world.judge.stored_again().map(|(partition, position)| (partition.clone(), position)).collect();
-        let read_before = world.judge.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
+        let stored_before = world.ledger.stored_again().map(|(partition, position)| (partition.clone(), position)).collect();
+        let read_before = world.ledger.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
         let outside = world.outside().map(|(node, _)| *node).collect();
         let mut account = Account { since: world.now, lost_before: lost(world), read_before, stored_before, outside, ..Account::default() };
         for (partition, _) in offline(world) {
-            account.offline.insert(partition, Moment { at: world.now, fact: world.fact_count });
+            account.offline.insert(partition, FactAt { at: world.now, fact: world.fact_count });
         }
         for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
             account.clients.insert(Client::Producer(*node), Tally::default());
-            for sent in world.judge.sends(*node).filter(|sent| !sent.is_answered() && producer.client.has_sent(sent.record)) {
+            for sent in world.ledger.sends(*node).filter(|sent| !sent.is_answered() && producer.client.has_sent(sent.record)) {
                 account.open.insert(sent.record, Open { partition: sent.partition.clone(), key: None, since: world.now, is_stored: false });
             }
         }
@@ -345,7 +345,7 @@ impl Account {
             }
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, .. } if !is_internal(&partition.topic) => {
                 let of = self.partitions.entry(partition.clone()).or_default();
-                let (offsets, stored) = ((*base_offset, *last_offset), Moment { at, fact: number });
+                let (offsets, stored) = ((*base_offset, *last_offset), FactAt { at, fact: number });
                 // A deposed leader goes on until it hears of that, and nobody will read what it appends.
                 if *leader_epoch < of.leader_epoch {
                     of.history.append_in_vain(*leader_epoch, offsets, stored);
@@ -358,13 +358,13 @@ impl Account {
             }
             Fact::BecameLeader { partition, leader_epoch, start_offset } if !is_internal(&partition.topic) => {
                 let of = self.partitions.entry(partition.clone()).or_default();
-                of.history.end_at(*start_offset, Moment { at, fact: number });
+                of.history.end_at(*start_offset, FactAt { at, fact: number });
                 of.leader = Some(node);
                 self.new_leader(partition, *leader_epoch, *start_offset);
                 self.look_for_more(at, partition);
             }
             Fact::LeaderElected { partition, to, .. } if !is_internal(&partition.topic) => match *to {
-                NO_LEADER => _ = self.offline.entry(partition.clone()).or_insert(Moment { at, fact: number }),
+                NO_LEADER => _ = self.offline.entry(partition.clone()).or_insert(FactAt { at, fact: number }),
                 _ => self.online(at, partition),
             },
             Fact::RecordsRead { partition, first_offset, last_offset, records } => {
@@ -681,7 +681,7 @@ impl Account {
         }
         let mut count = |partition: &TopicPartition, position, add: fn(&mut Tally)| {
             add(partitions.entry(partition.clone()).or_default());
-            if let Some(producer) = world.judge.producer_of(partition, position) {
+            if let Some(producer) = world.ledger.producer_of(partition, position) {
                 add(clients.entry(Client::Producer(producer)).or_default());
             }
         };
@@ -695,16 +695,16 @@ impl Account {
                 Case::keep_first(&mut worst.lost, self.case(partition, position.offset, now, |history| history.lost(*position)));
             }
         }
-        for (partition, position) in world.judge.lost_after_read().filter(|(partition, at)| is_new(&self.read_before, partition, *at)) {
+        for (partition, position) in world.ledger.lost_after_read().filter(|(partition, at)| is_new(&self.read_before, partition, *at)) {
             count(partition, position, |tally| tally.lost_after_read += 1);
             worst.lost_after_read.get_or_insert_with(|| self.case(partition, position.offset, now, |history| history.lost(position)));
         }
-        for (partition, position) in world.judge.stored_again().filter(|(partition, at)| is_new(&self.stored_before, partition, *at)) {
+        for (partition, position) in world.ledger.stored_again().filter(|(partition, at)| is_new(&self.stored_before, partition, *at)) {
             count(partition, position, |tally| tally.stored_twice += 1);
             let stored = |history: &History| history.at(position.offset);
             Case::keep_first(&mut worst.stored_twice, self.case(partition, position.offset, now, stored));
         }
-        for (partition, position) in world.judge.stored_late() {
+        for (partition, position) in world.ledger.stored_late() {
             count(partition, position, |tally| tally.out_of_order += 1);
             let stored = |history: &History| history.at(position.offset);
             Case::keep_first(&mut worst.out_of_order, self.case(partition, position.offset, now, stored));
@@ -741,7 +741,7 @@ impl Account {
     }
 
     /// The case of a record, from the moment that its partition's history knows.
-    fn case(&self, partition: &TopicPartition, offset: i64, now: Micros, when: impl Fn(&History) -> Option<Moment>) -> Case {
+    fn case(&self, partition: &TopicPartition, offset: i64, now: Micros, when: impl Fn(&History) -> Option<FactAt>) -> Case {
         let moment = self.partitions.get(partition).and_then(|of| when(&of.history));
         let at = moment.map_or(now, |moment| moment.at);
         Case { partition: partition.clone(), offset, reader: None, from: at, to: at, fact: moment.map(|moment| moment.fact) }
@@ -766,7 +766,7 @@ impl Account {
 }
 
 /// A time in which a partition had no leader.
-fn offline_case(partition: &TopicPartition, since: Moment, to: Micros) -> Case {
+fn offline_case(partition: &TopicPartition, since: FactAt, to: Micros) -> Case {
     Case { partition: partition.clone(), offset: -1, reader: None, from: since.at, to, fact: Some(since.fact) }
 }
 
@@ -786,11 +786,11 @@ fn offline(world: &World) -> impl Iterator<Item = (TopicPartition, &[i32])> {
 
 /// Acknowledged records that the leader lacks or, without a leader, that no replica has.
 pub fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
-    let mut lost: Vec<_> = world.judge.lost().map(|(partition, position)| (partition.clone(), position)).collect();
+    let mut lost: Vec<_> = world.ledger.lost().map(|(partition, position)| (partition.clone(), position)).collect();
     for (partition, replicas) in offline(world) {
         let logs = replicas.iter().filter_map(|id| world.brokers.get(id)?.log(&partition));
-        let gone = world.judge.missing_in(&partition, logs).into_iter().map(|position| (partition.clone(), position));
-        lost.extend(gone.filter(|record| !world.judge.fate(&record.0, record.1).lost));
+        let gone = world.ledger.missing_in(&partition, logs).into_iter().map(|position| (partition.clone(), position));
+        lost.extend(gone.filter(|record| !world.ledger.fate(&record.0, record.1).lost));
     }
     lost
 }

@@ -1,7 +1,7 @@
 //! Who waits for which command: what each waits for, and what it answers.
 
 use super::cluster::Cluster;
-use super::cluster::act::{CommandId, Refusal};
+use super::cluster::apply::{CommandId, Refusal};
 use super::command::{Command, Send};
 use super::later::Later;
 use crate::kafka::errors::Exception;

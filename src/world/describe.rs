@@ -192,7 +192,7 @@ fn describe_quorum(world: &World) -> Vec<String> {
 /// Every record whose fate isn't "acknowledged and on every in-sync replica": `orders-0@2 lost after ack c=3`.
 /// A record that no leader appended has no offset, and one that no replica has any more has no content.
 fn describe_records(world: &World) -> Vec<String> {
-    let sends = world.producers().flat_map(|(node, _)| world.judge.sends(*node));
+    let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
     let unanswered = sends.filter_map(|sent| {
         let fate = match &sent.answer {
             Answer::Sent { .. } | Answer::Appended(_) => "pending",
@@ -205,9 +205,9 @@ fn describe_records(world: &World) -> Vec<String> {
     let of_judge = |fate: &'static str| {
         move |(partition, position): (&TopicPartition, OffsetAndEpoch)| (partition.clone(), Some(position), fate.to_owned())
     };
-    let lost = world.judge.lost().map(of_judge("lost after ack"));
-    let vanished = world.judge.vanished().map(of_judge("lost after being read"));
-    let duplicated = world.judge.duplicated().map(of_judge("stored twice"));
+    let lost = world.ledger.lost().map(of_judge("lost after ack"));
+    let vanished = world.ledger.vanished().map(of_judge("lost after being read"));
+    let duplicated = world.ledger.duplicated().map(of_judge("stored twice"));
     let all = lost.chain(vanished).chain(duplicated).chain(unanswered).chain(uncopied(world));
     let mut fates: Vec<(TopicPartition, Option<OffsetAndEpoch>, String)> = all.collect();
     fates.sort();
@@ -234,7 +234,7 @@ fn uncopied(world: &World) -> Vec<(TopicPartition, Option<OffsetAndEpoch>, Strin
             leader.batches(copied, leader.end_offset()).flat_map(|batch| batch.iter().map(|(offset, _)| (batch.leader_epoch, offset)));
         for (epoch, offset) in tail.filter(|(_, offset)| *offset >= copied) {
             let position = OffsetAndEpoch { epoch, offset };
-            if world.judge.fate(&partition, position).acknowledged {
+            if world.ledger.fate(&partition, position).acknowledged {
                 let without: Vec<i32> = registration.isr.iter().copied().filter(|id| end(*id) <= offset).collect();
                 found.push((partition.clone(), Some(position), format!("acked, not on {}", ids(&without))));
             }

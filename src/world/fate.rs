@@ -291,14 +291,14 @@ struct OpenTransaction {
 
 /// Follows all facts to know what happened to every record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Judge {
+pub struct RecordLedger {
     /// By their producers and transactional ids.
     transactions: SortedMap<(NodeId, Rc<str>), OpenTransaction>,
     partitions: SortedMap<TopicPartition, Records>,
     sends: SortedMap<i32, VecDeque<Sent>>,
 }
 
-impl Judge {
+impl RecordLedger {
     /// Takes in a fact, before the next node of the cluster acts.
     pub(super) fn hear(&mut self, cluster: &Cluster, entry: &Entry) {
         let node = entry.node;

@@ -1,7 +1,7 @@
 //! Commands that are given later: at an instant (`after`), or whenever something occurs (`on`).
 
 use super::cluster::Cluster;
-use super::cluster::act::Refusal;
+use super::cluster::apply::Refusal;
 use super::command::{Command, NodeName, Occurrence};
 use super::trace::Entry;
 use crate::kafka::fact::{Fact, Subject};

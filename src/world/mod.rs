@@ -14,8 +14,8 @@ pub mod paste;
 pub mod print;
 pub mod promise;
 pub mod script;
+pub mod shell_scripts;
 pub mod store;
-pub mod take_away;
 pub mod trace;
 
 use crate::kafka::broker::Broker;
@@ -23,13 +23,13 @@ use crate::kafka::protocol::Request;
 use crate::kafka::record::RecordId;
 use crate::sim::{Micros, NodeId, Origin};
 use answers::{Answers, Pending};
-use cluster::act::{CommandId, Refusal};
+use cluster::apply::{CommandId, Refusal};
 pub use cluster::{
     ADMIN, Answered, ClientNode, Cluster, ConsumerNode, FIRST_CLIENT, FIRST_CONTROLLER, InHand, OutsideNode, ProducerNode, Reply,
-    ShareNode, Trouble, Write, act,
+    ShareNode, Trouble, Write, apply,
 };
 use command::Command;
-use fate::{Answer, Judge, Sent};
+use fate::{Answer, RecordLedger, Sent};
 use later::{Due, Later};
 use std::ops::Deref;
 use std::rc::Rc;
@@ -40,7 +40,7 @@ use trace::Entry;
 pub struct World {
     pub cluster: Cluster,
     /// What became of every record.
-    pub judge: Judge,
+    pub ledger: RecordLedger,
     /// Who waits for which command.
     answers: Answers,
     /// What is to be done later.
@@ -186,10 +186,10 @@ impl World {
 
     /// Tells the observers what happens meanwhile.
     fn observed<T>(&mut self, act: impl FnOnce(&mut Cluster, &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> T) -> T {
-        let World { cluster, judge, answers, later, facts } = self;
+        let World { cluster, ledger, answers, later, facts } = self;
         act(cluster, &mut |cluster, entries| {
             for entry in entries.iter() {
-                judge.hear(cluster, entry);
+                ledger.hear(cluster, entry);
                 answers.hear(&entry.fact);
                 later.hear(cluster, entry);
             }
@@ -232,7 +232,7 @@ impl World {
             return false;
         }
         if let Some(position) = sent.appended {
-            return self.judge.fate(&sent.partition, position).lost;
+            return self.ledger.fate(&sent.partition, position).lost;
         }
         let carries = |request: &Request| match request {
             Request::Produce { batches, .. } => {

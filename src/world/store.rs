@@ -6,7 +6,7 @@
 use super::World;
 use super::answers::Answers;
 use super::cluster::Cluster;
-use super::fate::Judge;
+use super::fate::RecordLedger;
 use super::later::Later;
 use crate::kafka::log::shared::SharedChunks;
 use base64::Engine;
@@ -25,7 +25,7 @@ const DEFLATE_LEVEL: u8 = 1;
 #[derive(Serialize, Deserialize)]
 struct Stored {
     cluster: Cluster,
-    judge: Judge,
+    ledger: RecordLedger,
     answers: Answers,
     later: Later,
     chunks: SharedChunks,
@@ -43,9 +43,9 @@ pub enum Unreadable {
 impl World {
     /// Everything that the run depends on from here on, for [`pack`]. Most records of stock clients are left out.
     pub fn store(&self) -> Vec<u8> {
-        let World { mut cluster, judge, answers, later, facts: _ } = self.clone();
+        let World { mut cluster, ledger, answers, later, facts: _ } = self.clone();
         let chunks = SharedChunks::take_from(cluster.logs_mut());
-        postcard::to_allocvec(&Stored { cluster, judge, answers, later, chunks }).expect("all of the state can be stored")
+        postcard::to_allocvec(&Stored { cluster, ledger, answers, later, chunks }).expect("all of the state can be stored")
     }
 
     /// The world that was stored as this text.
@@ -59,9 +59,9 @@ impl World {
             return Err(Unreadable::Version);
         }
         let bytes = decompress_to_vec_with_limit(deflated, MOST).map_err(|_| Unreadable::Damaged)?;
-        let Stored { mut cluster, judge, answers, later, chunks } = postcard::from_bytes(&bytes).map_err(|_| Unreadable::Damaged)?;
+        let Stored { mut cluster, ledger, answers, later, chunks } = postcard::from_bytes(&bytes).map_err(|_| Unreadable::Damaged)?;
         chunks.put_into(cluster.logs_mut()).ok_or(Unreadable::Damaged)?;
-        Ok(World { cluster, judge, answers, later, facts: Vec::new() })
+        Ok(World { cluster, ledger, answers, later, facts: Vec::new() })
     }
 }
 

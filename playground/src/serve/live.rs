@@ -12,7 +12,7 @@ use kafka_playground::kafka::record::is_internal;
 use kafka_playground::lab::player::{LineError, Player, Typed};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{Lang, help};
-use kafka_playground::world::act::{CommandId, Refusal};
+use kafka_playground::world::apply::{CommandId, Refusal};
 use kafka_playground::world::command::{Command, Library, Outside, When};
 use kafka_playground::world::store::pack;
 use kafka_playground::world::{Reply, World};
@@ -404,7 +404,7 @@ impl Live {
     /// Says what there was to do.
     pub(super) fn sum_up(&self, out: &mut impl Write) -> io::Result<()> {
         let Count { connections, requests, records, longest_wait } = &self.count;
-        let (lost, wait) = (self.world.judge.lost().count(), longest_wait.as_millis());
+        let (lost, wait) = (self.world.ledger.lost().count(), longest_wait.as_millis());
         writeln!(out, "{connections} connections and {requests} requests, none of which waited for more than {wait} ms.")?;
         writeln!(out, "{records} records written. {lost} that were acknowledged are lost.")
     }

@@ -180,6 +180,6 @@ fn what_is_older_than_the_server_keeps_is_forgotten() {
     let saved = fs::read_to_string(file).expect("the file");
     for run in [begin.expect("a run that begins later").data.join("\n"), saved] {
         let player = Player::open(&run).expect("the run opens");
-        assert_eq!(player.lab.world().judge.acknowledged(&TopicPartition::new(&"orders".into(), 0)), 1);
+        assert_eq!(player.lab.world().ledger.acknowledged(&TopicPartition::new(&"orders".into(), 0)), 1);
     }
 }

@@ -25,21 +25,21 @@ pub(crate) fn work(mut portion: impl FnMut() -> bool) -> bool {
 
 /// The frame that was asked for, and when the last one came.
 #[derive(Default)]
-struct Asked {
+struct PendingFrame {
     handle: Cell<Option<i32>>,
     last: Cell<Option<f64>>,
 }
 
 pub(crate) struct Frames {
     window: Window,
-    asked: Rc<Asked>,
+    asked: Rc<PendingFrame>,
     closure: Closure<dyn FnMut(f64)>,
 }
 
 impl Frames {
     /// Frames that say how many real microseconds passed since the last one; the first comes after [`Frames::wake`].
     pub(crate) fn new(on_frame: Callback<i64>) -> Option<Frames> {
-        let asked = Rc::new(Asked::default());
+        let asked = Rc::new(PendingFrame::default());
         let came = asked.clone();
         let closure = Closure::new(move |at: f64| {
             came.handle.set(None);

@@ -1,7 +1,7 @@
 //! The timeline of a past: events as far as there is room for their words, silence folded, and when brokers and leaders were missing.
 
 use super::Shown;
-use super::told::Told;
+use super::analysis::Analysis;
 use crate::app::act::{Act, Time};
 use crate::app::timeline::charts::ChartsView;
 use crate::app::timeline::read::{Interval, Level, Mark, MarkKind, TimelineView, X};
@@ -22,8 +22,8 @@ const LETTERS: u32 = 11;
 const MARK: u32 = 30;
 
 pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
-    let Shown { told, after, head, is_playing, .. } = shown;
-    let now = told.time(*after, *head);
+    let Shown { analysis, after, head, is_playing, .. } = shown;
+    let now = analysis.time(*after, *head);
     let clock: Rc<str> = time_of_day(now).into();
     // An engineer's other logs are often in local time.
     let here = local_time(now, -Date::new(&JsValue::from_f64(now as f64)).get_timezone_offset() as i64);
@@ -33,10 +33,10 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
         html! { <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={ui.act(Act::Time(time))}>{ ui.say(word) }</button> }
     };
     let steps = match shown.panel {
-        super::Panel::Why(id) => why(&told.incident, id, *after),
+        super::Panel::Why(id) => why(&analysis.incident, id, *after),
         super::Panel::Report => Vec::new(),
     };
-    let why: Rc<Vec<(X, bool)>> = Rc::new(steps.iter().map(|step| (told.x(step.time), true)).collect());
+    let why: Rc<Vec<(X, bool)>> = Rc::new(steps.iter().map(|step| (analysis.x(step.time), true)).collect());
     let track = if window < 560.0 { window - 24.0 } else { window - 112.0 }.max(200.0) as u32;
     html! {
         <footer class="dock incident-dock">
@@ -51,10 +51,10 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
                 <div class="transport-clock num" role="timer" aria-live="off" aria-label={ui.say(Word::Clock)}>{ &*clock }<small>{ "UTC" }</small></div>
                 <div class="pace">
                     <div class="segmented" role="group" aria-label={ui.say(Word::Pacing)}>
-                        { axis(Word::Director, !told.is_even, Time::Director) }
-                        { axis(Word::Fixed, told.is_even, Time::Fixed(1)) }
+                        { axis(Word::Director, !analysis.is_even, Time::Director) }
+                        { axis(Word::Fixed, analysis.is_even, Time::Fixed(1)) }
                     </div>
-                    <span class="pace-why dim">{ ui.say(if told.is_even { Word::RealTime } else { Word::QuietFolded }) }</span>
+                    <span class="pace-why dim">{ ui.say(if analysis.is_even { Word::RealTime } else { Word::QuietFolded }) }</span>
                     if let Some(here) = here {
                         <span class="dim num">{ here }</span>
                     }
@@ -62,7 +62,7 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
             </div>
             <Timeline
                 {ui}
-                view={told.timeline(ui.lang, track)}
+                view={analysis.timeline(ui.lang, track)}
                 charts={Rc::new(ChartsView::default())}
                 acts={Word::LaneWhat}
                 records={Word::NoLeader}
@@ -92,13 +92,13 @@ pub(super) fn legend(ui: &Ui) -> Html {
 }
 
 /// The timeline in words and marks.
-pub(super) fn read(lang: Lang, told: &Told, track: u32) -> TimelineView {
+pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView {
     let pixels = |count: u32| count * WIDTH / track;
     let words = |words: &str| pixels(words.chars().map(|c| if c.is_ascii() { LETTERS } else { LETTERS * 2 }).sum::<u32>() / 2 + 6);
     let mut view = TimelineView { track, lived: WIDTH, ..TimelineView::default() };
-    let starts: Vec<X> = told.events.iter().map(|event| told.x(event.times.0)).collect();
+    let starts: Vec<X> = analysis.events.iter().map(|event| analysis.x(event.times.0)).collect();
     let mut free = [0; 3];
-    for (number, (event, &x)) in told.events.iter().zip(&starts).enumerate() {
+    for (number, (event, &x)) in analysis.events.iter().zip(&starts).enumerate() {
         let end = starts.get(number + 1).copied().unwrap_or(WIDTH);
         let time: Rc<str> = time_of_day(event.times.0).into();
         if x >= free[0] {
@@ -106,8 +106,8 @@ pub(super) fn read(lang: Lang, told: &Told, track: u32) -> TimelineView {
             view.ticks.push((x, time));
         }
         let title = text::event_title(lang, event);
-        let gap = told.gaps.iter().find(|(from, ..)| *from >= x).map_or(WIDTH, |(from, ..)| *from);
-        if x >= free[1] && x + words(&title) <= if told.is_even { end } else { gap.min(end) } {
+        let gap = analysis.gaps.iter().find(|(from, ..)| *from >= x).map_or(WIDTH, |(from, ..)| *from);
+        if x >= free[1] && x + words(&title) <= if analysis.is_even { end } else { gap.min(end) } {
             free[1] = x + words(&title);
             view.marks.push(Mark { x: x + pixels(5), kind: MarkKind::Title, label: Some(title.into()) });
         }
@@ -121,7 +121,7 @@ pub(super) fn read(lang: Lang, told: &Told, track: u32) -> TimelineView {
             free[2] = at;
         }
     }
-    view.gaps = told
+    view.gaps = analysis
         .gaps
         .iter()
         .map(|(from, to, length)| {
@@ -129,16 +129,16 @@ pub(super) fn read(lang: Lang, told: &Told, track: u32) -> TimelineView {
             Interval { from: *from, to: *to, label: if words(&length) <= to - from + pixels(10) { length.into() } else { Rc::default() } }
         })
         .collect();
-    view.brokers = told
+    view.brokers = analysis
         .incident
         .brokers
         .keys()
         .map(|id| {
-            let absences = told.report.absences.iter().filter(|absence| absence.broker == *id);
-            absences.map(|absence| (told.x(absence.span.from), told.x(absence.span.to))).collect()
+            let absences = analysis.report.absences.iter().filter(|absence| absence.broker == *id);
+            absences.map(|absence| (analysis.x(absence.span.from), analysis.x(absence.span.to))).collect()
         })
         .collect();
-    view.levels = levels(told);
+    view.levels = levels(analysis);
     view
 }
 
@@ -158,9 +158,9 @@ fn marks(event: &Event) -> Vec<(MarkKind, usize)> {
 }
 
 /// How many partitions had no leader.
-fn levels(told: &Told) -> Vec<Level> {
+fn levels(analysis: &Analysis) -> Vec<Level> {
     let mut changes: Vec<(i64, i64)> = Vec::new();
-    for outage in &told.report.offline {
+    for outage in &analysis.report.offline {
         let count = outage.partitions.len() as i64;
         changes.extend([(outage.span.from, count), (outage.span.to, -count)]);
     }
@@ -173,7 +173,7 @@ fn levels(told: &Told) -> Vec<Level> {
     }
     let most = steps.iter().map(|(_, count)| *count).max().unwrap_or(1).max(1);
     let level = |pair: &[(i64, i64)]| {
-        let (from, to, count) = (told.x(pair[0].0), told.x(pair[1].0), pair[0].1);
+        let (from, to, count) = (analysis.x(pair[0].0), analysis.x(pair[1].0), pair[0].1);
         (count > 0).then(|| Level {
             from,
             to,

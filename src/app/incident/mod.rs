@@ -1,11 +1,11 @@
 //! A real cluster's past: its log is dropped here, read piece by piece, and replayed on a scene and a timeline that nobody can act on.
 
+mod analysis;
 mod dock;
 mod drop;
 pub(crate) mod log_files;
 mod report;
 mod scene;
-mod told;
 
 use crate::app::act::{Act, Incident, MainView, RailPage, Time};
 use crate::app::browser::{files, window_width};
@@ -13,6 +13,7 @@ use crate::app::screen::Screen;
 use crate::app::session::runs::Source;
 use crate::app::ui::notice::Notice;
 use crate::app::ui::{Ui, focus_first};
+use analysis::Analysis;
 use kafka_playground::incident::report::Id;
 use kafka_playground::incident::simulate::{self, Simulation};
 use kafka_playground::incident::{File, Reader};
@@ -20,7 +21,6 @@ use kafka_playground::scene::timeline::WIDTH;
 use kafka_playground::scene::view::Health;
 use kafka_playground::text::{Lang, Word, incident as text};
 use std::rc::Rc;
-use told::Told;
 use yew::{Callback, Html, classes, html};
 
 /// How many bytes are read in a frame: few enough for 60 frames a second on a slow machine.
@@ -30,7 +30,7 @@ const WIDE: f64 = 900.0;
 /// How long the playhead rests at an event, in real microseconds.
 const PACE: i64 = 1_600_000;
 
-/// Logs of real clusters, for whoever has none at hand. `cargo xtask` puts them beside the page.
+/// Logs of real clusters, for whoever has none at hand. `payload xtask` puts them beside the page.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
 /// What the rail shows.
@@ -43,9 +43,9 @@ enum Panel {
 
 struct Shown {
     name: Rc<str>,
-    told: Rc<Told>,
+    analysis: Rc<Analysis>,
     /// The same with its own names, while neutral ones are shown.
-    own: Option<Rc<Told>>,
+    own: Option<Rc<Analysis>>,
     /// How many moments have passed at the playhead, and where it stands.
     after: usize,
     head: u32,
@@ -58,7 +58,7 @@ struct Shown {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct IncidentState {
     reading: Option<(Rc<str>, Reader)>,
     shown: Option<Shown>,
     refused: Option<Rc<str>>,
@@ -66,7 +66,7 @@ pub(crate) struct State {
     is_new: bool,
 }
 
-impl State {
+impl IncidentState {
     /// Takes an act, unless it is about the page around it. A past can't be changed, so acts on a cluster do nothing.
     pub(crate) fn takes(&mut self, act: Act) -> Option<Act> {
         match act {
@@ -99,7 +99,7 @@ impl State {
                 self.read(lang, name, files.to_vec());
             }
             Incident::Unavailable => self.refused = Some(Word::QuestionUnavailable.of(lang).into()),
-            Incident::Leave => *self = State::default(),
+            Incident::Leave => *self = IncidentState::default(),
             Incident::Copy => self.copy(&screen.ui),
             Incident::GoOn => show(self.go_on(), screen),
             Incident::TryAgain => show(self.try_again(), screen),
@@ -112,7 +112,7 @@ impl State {
     }
 
     fn read(&mut self, lang: Lang, name: &str, files: Vec<File>) {
-        *self = State::default();
+        *self = IncidentState::default();
         // Every log lies in a folder of this name.
         let name = if name.starts_with("__cluster_metadata") { Word::YourIncident.of(lang) } else { name };
         match Reader::new(files) {
@@ -130,7 +130,7 @@ impl State {
             let Some((name, reader)) = self.reading.take() else { return true };
             match reader.finish() {
                 Ok(incident) => {
-                    self.shown = Some(Shown::new(name, Told::new(incident)));
+                    self.shown = Some(Shown::new(name, Analysis::new(incident)));
                     self.is_new = true;
                 }
                 Err(refused) => self.refused = Some(text::refused(lang, &refused).into()),
@@ -157,14 +157,14 @@ impl State {
             Panel::Why((topic, _)) => Some(topic),
             Panel::Report => None,
         };
-        let simulation = simulate::simulation(&shown.told.incident, shown.after, first)?;
-        Some(Simulation { time: shown.told.time(shown.after, shown.head), ..simulation })
+        let simulation = simulate::simulation(&shown.analysis.incident, shown.after, first)?;
+        Some(Simulation { time: shown.analysis.time(shown.after, shown.head), ..simulation })
     }
 
     /// The simulation that begins before the first failure.
     fn try_again(&self) -> Option<Simulation> {
-        let told = &self.shown.as_ref()?.told;
-        simulate::outage(&told.incident, &told.report)
+        let analysis = &self.shown.as_ref()?.analysis;
+        simulate::outage(&analysis.incident, &analysis.report)
     }
 
     /// Copies the report.
@@ -176,7 +176,7 @@ impl State {
                 on.emit(Act::Say(copied))
             }
         };
-        files::copy(&text::markdown(ui.lang, &shown.told.incident, &shown.told.report), Callback::from(say));
+        files::copy(&text::markdown(ui.lang, &shown.analysis.incident, &shown.analysis.report), Callback::from(say));
     }
 
     pub(crate) fn name(&self) -> Option<Rc<str>> {
@@ -186,7 +186,7 @@ impl State {
     /// The counters of the bar.
     pub(crate) fn health(&self) -> Health {
         let Some(shown) = &self.shown else { return Health::default() };
-        let standing = shown.told.standing(shown.after);
+        let standing = shown.analysis.standing(shown.after);
         Health {
             under_replicated: standing.under_replicated,
             offline: standing.without_leader,
@@ -228,34 +228,34 @@ fn show(simulation: Option<Simulation>, screen: &mut Screen) {
 }
 
 impl Shown {
-    fn new(name: Rc<str>, told: Told) -> Shown {
+    fn new(name: Rc<str>, analysis: Analysis) -> Shown {
         // The report opens at the instant when most partitions had no leader.
-        let after = told.worst();
-        let head = told.x_after(after);
-        Shown { name, told: Rc::new(told), own: None, after, head, is_playing: false, rest: 0, line: None, panel: Panel::Report }
+        let after = analysis.worst();
+        let head = analysis.x_after(after);
+        Shown { name, analysis: Rc::new(analysis), own: None, after, head, is_playing: false, rest: 0, line: None, panel: Panel::Report }
     }
 
     fn go(&mut self, after: usize) {
-        self.after = after.clamp(self.told.incident.given.min(1), self.told.incident.moments.len());
-        self.head = self.told.x_after(self.after);
+        self.after = after.clamp(self.analysis.incident.given.min(1), self.analysis.incident.moments.len());
+        self.head = self.analysis.x_after(self.after);
     }
 
     fn act(&mut self, act: &Incident) {
         match act {
             Incident::Line(section, line) => {
-                let sections = self.told.sections(Lang::En);
+                let sections = self.analysis.sections(Lang::En);
                 let Some(found) = sections.get(*section).and_then(|section| section.lines.get(*line)) else { return };
                 self.line = Some((*section, *line));
                 self.is_playing = false;
                 self.go(found.after);
             }
             Incident::Event(number) => {
-                if let Some(to) = self.told.events.get(*number).map(|event| event.to) {
+                if let Some(to) = self.analysis.events.get(*number).map(|event| event.to) {
                     self.is_playing = false;
                     self.go(to);
                 }
             }
-            Incident::Moment(moment) => self.go(self.told.incident.batch(*moment).end),
+            Incident::Moment(moment) => self.go(self.analysis.incident.batch(*moment).end),
             Incident::Ask(id) => self.panel = Panel::Why(*id),
             Incident::Why => {
                 if let Some(id) = self.troubled().first() {
@@ -267,12 +267,12 @@ impl Shown {
                 focus_first(".incident-report .is-followed, .incident-report li button");
             }
             Incident::Neutral(true) if self.own.is_none() => {
-                let neutral = Told::new((*self.told.incident).clone().neutral());
-                self.own = Some(std::mem::replace(&mut self.told, Rc::new(neutral)));
+                let neutral = Analysis::new((*self.analysis.incident).clone().neutral());
+                self.own = Some(std::mem::replace(&mut self.analysis, Rc::new(neutral)));
             }
             Incident::Neutral(false) => {
                 if let Some(own) = self.own.take() {
-                    self.told = own;
+                    self.analysis = own;
                 }
             }
             _ => {}
@@ -281,27 +281,27 @@ impl Shown {
 
     /// The partitions of the line that was followed last, or else of the first that has any.
     fn troubled(&self) -> Vec<Id> {
-        let sections = self.told.sections(Lang::En);
+        let sections = self.analysis.sections(Lang::En);
         let followed = self.line.and_then(|(section, line)| sections.get(section)?.lines.get(line));
         let mut lines = followed.into_iter().chain(sections.iter().flat_map(|section| &section.lines));
         lines.find(|line| !line.partitions.is_empty()).map(|line| line.partitions.clone()).unwrap_or_default()
     }
 
     fn time(&mut self, time: Time) {
-        let told = self.told.clone();
-        let events = &told.events;
-        let incident = &told.incident;
+        let analysis = self.analysis.clone();
+        let events = &analysis.events;
+        let incident = &analysis.incident;
         let to = match time {
             Time::Toggle => {
                 self.is_playing = !self.is_playing;
-                if self.is_playing && self.head >= self.told.x_after(incident.moments.len()) {
+                if self.is_playing && self.head >= self.analysis.x_after(incident.moments.len()) {
                     self.go(incident.given);
                 }
                 return;
             }
             Time::Scrub(x) => {
                 self.head = x.min(WIDTH);
-                self.after = self.told.after_x(self.head);
+                self.after = self.analysis.after_x(self.head);
                 return;
             }
             Time::Steps(count) if count < 0 => incident.batch(self.after.saturating_sub(1)).start,
@@ -312,9 +312,9 @@ impl Shown {
             Time::Last => incident.moments.len(),
             Time::Director | Time::Fixed(_) => {
                 let is_even = time != Time::Director;
-                if self.told.is_even != is_even {
-                    self.told = Rc::new(self.told.on_axis(is_even));
-                    self.head = self.told.x_after(self.after);
+                if self.analysis.is_even != is_even {
+                    self.analysis = Rc::new(self.analysis.on_axis(is_even));
+                    self.head = self.analysis.x_after(self.after);
                 }
                 return;
             }
@@ -330,11 +330,11 @@ impl Shown {
             return false;
         }
         // However many events there are, the whole takes at most a minute.
-        let whole = (PACE * (self.told.events.len() as i64 + 1)).min(60_000_000);
+        let whole = (PACE * (self.analysis.events.len() as i64 + 1)).min(60_000_000);
         self.rest += real * i64::from(WIDTH);
         self.head = (self.head + u32::try_from(self.rest / whole).unwrap_or(0)).min(WIDTH);
         self.rest %= whole;
-        self.after = self.told.after_x(self.head);
+        self.after = self.analysis.after_x(self.head);
         self.is_playing = self.head < WIDTH;
         true
     }

@@ -1,6 +1,6 @@
 //! The rail: what hurt, worst first, each line a way to its instant; and why a partition is as it is.
 
-use super::told::Shared;
+use super::analysis::Shared;
 use super::{Panel, Shown};
 use crate::app::act::{Act, Incident};
 use crate::app::timeline::percent;
@@ -23,10 +23,10 @@ pub(super) fn view(ui: &Ui, shown: &Shown) -> Html {
     html! {
         <>
             <div class="rail-upper">
-                { match shown.panel { Panel::Report => html! { <Report {ui} told={Shared(shown.told.clone())} line={shown.line} is_neutral={shown.own.is_some()} /> }, Panel::Why(id) => reasons(ui, shown, id) } }
+                { match shown.panel { Panel::Report => html! { <Report {ui} analysis={Shared(shown.analysis.clone())} line={shown.line} is_neutral={shown.own.is_some()} /> }, Panel::Why(id) => reasons(ui, shown, id) } }
             </div>
             <div class="incident-ways">
-                if shown.told.can_try_again() {
+                if shown.analysis.can_try_again() {
                     <button type="button" class="button" title={ui.say(Word::TryAgainWhy)} onclick={ui.act(Act::Incident(Incident::TryAgain))}>
                         { icon("undo") }<span>{ ui.say(Word::TryAgain) }</span>
                     </button>
@@ -45,7 +45,7 @@ pub(super) fn view(ui: &Ui, shown: &Shown) -> Html {
 #[derive(PartialEq, Properties)]
 struct ReportProps {
     ui: Ui,
-    told: Shared,
+    analysis: Shared,
     /// The line that was followed last.
     line: Option<(usize, usize)>,
     is_neutral: bool,
@@ -53,10 +53,10 @@ struct ReportProps {
 
 /// It stands still while the playhead moves.
 #[function_component]
-fn Report(ReportProps { ui, told: Shared(told), line, is_neutral }: &ReportProps) -> Html {
-    let sections = told.sections(ui.lang);
+fn Report(ReportProps { ui, analysis: Shared(analysis), line, is_neutral }: &ReportProps) -> Html {
+    let sections = analysis.sections(ui.lang);
     let extent = text::extent(&sections);
-    let (from, to) = extent.unwrap_or(told.incident.times);
+    let (from, to) = extent.unwrap_or(analysis.incident.times);
     let onchange = ui.act_of(|event: Event| checked(&event).map(|is_on| Act::Incident(Incident::Neutral(is_on))));
     html! {
         <section class="panel incident-report roam" onkeydown={roam}>
@@ -71,18 +71,18 @@ fn Report(ReportProps { ui, told: Shared(told), line, is_neutral }: &ReportProps
             }
             { for sections.iter().enumerate().filter(|(_, section)| !section.lines.is_empty()).map(|(at, section)| one(ui, *line, at, section, (from, to))) }
             <details>
-                <summary>{ ui.say(Word::WhatHappened) }{ " " }<span class="count num">{ told.events.len() }</span></summary>
+                <summary>{ ui.say(Word::WhatHappened) }{ " " }<span class="count num">{ analysis.events.len() }</span></summary>
                 <ol class="incident-events">
-                    { for told.events.iter().take(EVENTS).enumerate().map(|(number, event)| html! {
-                        <li><button type="button" data-roam="true" onclick={ui.act(Act::Incident(Incident::Event(number)))}><time>{ time_of_day(event.times.0) }</time><span>{ text::event(ui.lang, &told.incident, event).join(" · ") }</span></button></li>
+                    { for analysis.events.iter().take(EVENTS).enumerate().map(|(number, event)| html! {
+                        <li><button type="button" data-roam="true" onclick={ui.act(Act::Incident(Incident::Event(number)))}><time>{ time_of_day(event.times.0) }</time><span>{ text::event(ui.lang, &analysis.incident, event).join(" · ") }</span></button></li>
                     }) }
-                    if told.events.len() > EVENTS {
-                        <li class="dim">{ in_out::more(ui.lang, told.events.len() - EVENTS) }</li>
+                    if analysis.events.len() > EVENTS {
+                        <li class="dim">{ in_out::more(ui.lang, analysis.events.len() - EVENTS) }</li>
                     }
                 </ol>
             </details>
             { terms(ui, &TERMS) }
-            { for text::notes(ui.lang, &told.incident, &told.report).iter().map(|note| html! { <p class="dim small">{ rich(note) }</p> }) }
+            { for text::notes(ui.lang, &analysis.incident, &analysis.report).iter().map(|note| html! { <p class="dim small">{ rich(note) }</p> }) }
         </section>
     }
 }
@@ -136,7 +136,7 @@ fn row(ui: &Ui, harm: Harm, line: &Line, (from, to): (i64, i64)) -> Html {
 }
 
 fn reasons(ui: &Ui, shown: &Shown, id: Id) -> Html {
-    let incident = &shown.told.incident;
+    let incident = &shown.analysis.incident;
     let steps = why(incident, id, shown.after);
     let state = incident.partition(id.0, id.1).and_then(|past| past.after(shown.after));
     let step = |(number, step): (usize, &Step)| {

@@ -1,7 +1,7 @@
 //! The scene of a past: brokers by partitions, with what each replica is at this instant and what it was over time. It has no records, since
 //! the log has none.
 
-use super::told::{Shared, Told};
+use super::analysis::{Analysis, Shared};
 use super::{Panel, Shown};
 use crate::app::act::{Act, Incident};
 use crate::app::timeline::percent;
@@ -23,20 +23,20 @@ const LESS_BESIDE: f64 = 530.0;
 const SMALL_BESIDE: f64 = 104.0;
 
 pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
-    let Shown { told, after, .. } = shown;
+    let Shown { analysis, after, .. } = shown;
     let (columns, left) = columns(shown, window);
-    let incident = &told.incident;
+    let incident = &analysis.incident;
     let brokers: Vec<i32> =
         incident.brokers.iter().filter(|(_, past)| past.after(*after).is_some_and(Option::is_some)).map(|(id, _)| *id).collect();
     let shown_brokers: Vec<i32> = if brokers.len() <= 8 {
         brokers
     } else {
         let has_replica =
-            |id: &i32| columns.iter().any(|column| state(told, *column, *after).is_some_and(|state| state.replicas.contains(id)));
+            |id: &i32| columns.iter().any(|column| state(analysis, *column, *after).is_some_and(|state| state.replicas.contains(id)));
         brokers.into_iter().filter(has_replica).collect()
     };
     let last = shown_brokers.last().copied();
-    let event = told.events.iter().rfind(|event| event.from < *after);
+    let event = analysis.events.iter().rfind(|event| event.from < *after);
     html! {
         <div class="view incident-scene">
             { for incident.damage.iter().take(3).map(|damage| html! { <p class="notice is-bad" role="alert">{ text::damage(ui.lang, damage) }</p> }) }
@@ -49,7 +49,7 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
                                     <span><b>{ format!("controller-{}", controller.id) }</b></span>
                                 }
                             </td>
-                            { topics(ui, told, &columns) }
+                            { topics(ui, analysis, &columns) }
                             if left > 0 { <td class="dim">{ in_out::more(ui.lang, left) }</td> }
                         </tr>
                         <tr class="incident-partitions">
@@ -71,7 +71,7 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
             </div>
             <div class="stage-foot">
                 <p class="caption" data-caption="true">
-                    <strong>{ rich(&text::standing(ui.lang, &told.standing(*after))) }</strong>{ " " }
+                    <strong>{ rich(&text::standing(ui.lang, &analysis.standing(*after))) }</strong>{ " " }
                     <span class="caption-why">{ for event.map(|event| text::event(ui.lang, incident, event)).into_iter().flatten().enumerate().map(|(number, said)| html! {
                         <>{ if number > 0 { " · " } else { "" } }<span class="nowrap">{ said }</span></>
                     }) }</span>
@@ -88,20 +88,20 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
     }
 }
 
-fn state(told: &Told, id: Id, after: usize) -> Option<&Rc<kafka_playground::kafka::metadata::registration::PartitionRegistration>> {
-    told.incident.partition(id.0, id.1)?.after(after)
+fn state(analysis: &Analysis, id: Id, after: usize) -> Option<&Rc<kafka_playground::kafka::metadata::registration::PartitionRegistration>> {
+    analysis.incident.partition(id.0, id.1)?.after(after)
 }
 
 /// The partitions that have room: all of them, or those of the line that was followed; and how many are left out.
 fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
-    let (told, after) = (&shown.told, shown.after);
+    let (analysis, after) = (&shown.analysis, shown.after);
     let (beside, column) = match window {
         ..900.0 => (SMALL_BESIDE, SMALL_COLUMN),
         ..1200.0 => (LESS_BESIDE, COLUMN),
         _ => (BESIDE, COLUMN),
     };
     let room = ((window - beside) / column).clamp(2.0, 16.0) as usize;
-    let topics = || (0..).zip(&told.incident.topics).filter(|(_, topic)| topic.exists_after(after) && !is_internal(&topic.name));
+    let topics = || (0..).zip(&analysis.incident.topics).filter(|(_, topic)| topic.exists_after(after) && !is_internal(&topic.name));
     let all = || topics().flat_map(|(index, topic)| topic.partitions.keys().map(move |partition| (index, *partition)));
     let count: usize = topics().map(|(_, topic)| topic.partitions.len()).sum();
     if count <= room {
@@ -111,7 +111,7 @@ fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
     if let Panel::Why(id) = shown.panel {
         chosen.push(id);
     }
-    chosen.extend(shown.troubled().iter().filter(|id| all_exists(told, **id, after)));
+    chosen.extend(shown.troubled().iter().filter(|id| all_exists(analysis, **id, after)));
     chosen.extend(all().take(room * 2));
     let mut found: Vec<Id> = Vec::new();
     for id in chosen {
@@ -125,33 +125,33 @@ fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
 }
 
 /// Whether this broker has a replica, or had one at the beginning or the end.
-fn has_replica(told: &Told, id: Id, broker: i32, after: usize) -> bool {
-    let Some(past) = told.incident.partition(id.0, id.1) else { return false };
+fn has_replica(analysis: &Analysis, id: Id, broker: i32, after: usize) -> bool {
+    let Some(past) = analysis.incident.partition(id.0, id.1) else { return false };
     let states = [past.after(after), past.iter().next().map(|(_, state)| state), past.last()];
     states.into_iter().flatten().any(|state| state.replicas.contains(&broker))
 }
 
-fn all_exists(told: &Told, id: Id, after: usize) -> bool {
-    told.incident.topics.get(id.0 as usize).is_some_and(|topic| topic.exists_after(after)) && state(told, id, after).is_some()
+fn all_exists(analysis: &Analysis, id: Id, after: usize) -> bool {
+    analysis.incident.topics.get(id.0 as usize).is_some_and(|topic| topic.exists_after(after)) && state(analysis, id, after).is_some()
 }
 
-fn topics(ui: &Ui, told: &Told, columns: &[Id]) -> Html {
+fn topics(ui: &Ui, analysis: &Analysis, columns: &[Id]) -> Html {
     let groups = columns.chunk_by(|a, b| a.0 == b.0);
     groups
         .map(|group| {
-            let topic = &told.incident.topics[group[0].0 as usize];
+            let topic = &analysis.incident.topics[group[0].0 as usize];
             html! { <th scope="colgroup" colspan={group.len().to_string()}><span>{ text::topic_of(ui.lang) }{ " " }<b>{ &*topic.name }</b></span></th> }
         })
         .collect()
 }
 
 fn lane(shown: &Shown, id: Id) -> Classes {
-    let is_offline = state(&shown.told, id, shown.after).is_some_and(|state| state.leader == NO_LEADER);
+    let is_offline = state(&shown.analysis, id, shown.after).is_some_and(|state| state.leader == NO_LEADER);
     classes!(is_offline.then_some("is-offline"), (shown.panel == Panel::Why(id)).then_some("is-asked"))
 }
 
 fn heading(ui: &Ui, shown: &Shown, id: Id) -> Html {
-    let state = state(&shown.told, id, shown.after);
+    let state = state(&shown.analysis, id, shown.after);
     let trouble = state.map(|state| match state.leader {
         NO_LEADER => ui.say(Word::NoLeader).to_owned(),
         _ if state.isr.len() < state.replicas.len() => {
@@ -162,25 +162,25 @@ fn heading(ui: &Ui, shown: &Shown, id: Id) -> Html {
     html! {
         <th scope="col" class={lane(shown, id)}>
             <button type="button" title={ui.say(Word::Why)} onclick={ui.act(Act::Incident(Incident::Ask(id)))}>
-                <b class="mono">{ shown.told.incident.name(id.0, id.1) }</b><b class="incident-number">{ id.1 }</b><span class="bad">{ trouble }</span>
+                <b class="mono">{ shown.analysis.incident.name(id.0, id.1) }</b><b class="incident-number">{ id.1 }</b><span class="bad">{ trouble }</span>
             </button>
         </th>
     }
 }
 
 fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
-    let Shown { told, after, head, .. } = shown;
-    let past = told.incident.brokers.get(&broker);
+    let Shown { analysis, after, head, .. } = shown;
+    let past = analysis.incident.brokers.get(&broker);
     let registration = past.and_then(|past| past.after(*after)).and_then(Option::as_ref);
     let Some(registration) = registration else { return Html::default() };
     let class = (!registration.is_active()).then_some("is-fenced");
     // Since when it is so.
-    let now = told.time(*after, *head);
+    let now = analysis.time(*after, *head);
     let since = past.and_then(|past| {
-        let is_so = told.incident.is_active(broker, *after);
+        let is_so = analysis.incident.is_active(broker, *after);
         let mut same = past.iter().rev().skip_while(|(moment, _)| moment >= after);
         let moment = same.by_ref().take_while(|(_, state)| state.as_ref().is_some_and(|state| state.is_active()) == is_so).last()?.0;
-        (!is_so && moment >= told.incident.given).then(|| now - told.incident.moments[moment].time).filter(|since| *since > 0)
+        (!is_so && moment >= analysis.incident.given).then(|| now - analysis.incident.moments[moment].time).filter(|since| *since > 0)
     });
     html! {
         <tr class={classes!("incident-broker", class)}>
@@ -189,14 +189,14 @@ fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
                 <span class="dim">{ since.map(|since| lasted(since, ui.lang)) }</span>
             </th>
             { for columns.iter().map(|id| {
-                let is = state(told, *id, *after).and_then(|state| role(state, broker, told.incident.is_active(broker, *after)));
+                let is = state(analysis, *id, *after).and_then(|state| role(state, broker, analysis.incident.is_active(broker, *after)));
                 html! {
                     <td>
                         if let Some(is) = is {
                             <span class={classes!("incident-role", class_of(is))}>{ glyph(is) }<span>{ ui.say(word(is)) }</span></span>
                         }
-                        if has_replica(told, *id, broker, *after) {<span class="incident-history">
-                            <Bars told={Shared(told.clone())} id={*id} {broker} />
+                        if has_replica(analysis, *id, broker, *after) {<span class="incident-history">
+                            <Bars analysis={Shared(analysis.clone())} id={*id} {broker} />
                             <svg width="100%" height="34" aria-hidden="true">
                                 <rect class="incident-future" x={percent(*head)} width={percent(WIDTH - head)} height="34" />
                                 <line class="incident-now" x1={percent(*head)} x2={percent(*head)} y1="0" y2="34" />
@@ -245,18 +245,18 @@ fn glyph(role: Role) -> Html {
 
 #[derive(PartialEq, Properties)]
 struct BarsProps {
-    told: Shared,
+    analysis: Shared,
     id: Id,
     broker: i32,
 }
 
 /// What a replica was, on the timeline's axis. It stands still while the playhead moves.
 #[function_component]
-fn Bars(BarsProps { told: Shared(told), id, broker }: &BarsProps) -> Html {
-    let roles = roles(&told.incident, *id, *broker);
-    let ends = roles.iter().skip(1).map(|(time, _)| told.x(*time)).chain([WIDTH]);
+fn Bars(BarsProps { analysis: Shared(analysis), id, broker }: &BarsProps) -> Html {
+    let roles = roles(&analysis.incident, *id, *broker);
+    let ends = roles.iter().skip(1).map(|(time, _)| analysis.x(*time)).chain([WIDTH]);
     let bar = |((time, role), end): (&(i64, Option<Role>), u32)| {
-        let (x, role) = (told.x(*time), (*role)?);
+        let (x, role) = (analysis.x(*time), (*role)?);
         let (x, width, class) = (percent(x), percent(end.saturating_sub(x)), class_of(role));
         Some(match role {
             Role::Leader => html! { <rect {class} {x} {width} y="3.5" height="27" rx="1.5" /> },

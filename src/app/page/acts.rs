@@ -96,7 +96,7 @@ impl Page {
             Act::Summary(of) => panels.summary.choose(of),
             Act::Questions(act) => panels.questions.act(act, screen),
             Act::Run(act) => runs::act(act, &mut panels.questions, screen),
-            Act::Placing(act) => panels.keys.act(act, screen),
+            Act::Keys(act) => panels.keys.act(act, screen),
             Act::Paste(text) => panels.in_out.paste(&text),
             Act::Mend(line) => panels.in_out.mend(line),
             Act::Load => panels.in_out.load(screen),

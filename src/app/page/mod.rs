@@ -46,14 +46,14 @@ pub(crate) enum Msg {
     /// The JavaScript API changed something, or the window its size.
     Changed(Change),
     /// The system's colours changed.
-    Dress,
+    ThemeChanged,
     Key(KeyboardEvent),
     /// The address has another fragment.
-    Link,
+    HashChanged,
     /// The browser went back or forward.
-    Went,
+    HistoryPopped,
     /// Another tab changed what the browser keeps under this name.
-    Elsewhere(String),
+    StorageChanged(String),
     /// The server of this page told something of its cluster.
     News,
 }
@@ -98,12 +98,12 @@ impl Component for Page {
         let is_held_back = session.runs.is_held_back;
         let run = RunView::new(session, link.callback(Msg::Size), &link.callback(Msg::RackSize), &link.callback(Msg::Act));
         js::focus(run.session.clone(), link.callback(Msg::Changed));
-        settings.dress();
+        settings.apply_theme();
         let ui = Ui { lang: settings.lang, on: link.callback(Msg::Act) };
         let mut page = Page {
             _listeners: listeners(ctx, &run),
             screen: Screen { ui, settings, open: Open::first(), notice: None, status: Default::default(), run },
-            panels: Panels { questions: questions::State::remembered(), ..Panels::default() },
+            panels: Panels { questions: questions::QuestionsState::remembered(), ..Panels::default() },
             step: history::Step::default(),
             place: history::Place::default(),
             frames: Frames::new(link.callback(Msg::Frame)),
@@ -118,7 +118,7 @@ impl Component for Page {
             page.restore_place();
         }
         page.remember_way();
-        page.look(0);
+        page.refresh(0);
         page.wake();
         page
     }
@@ -133,16 +133,16 @@ impl Component for Page {
             Msg::Size(_) | Msg::RackSize(_) => {}
             Msg::Changed(Change::Run) => run.moved(),
             Msg::Changed(Change::Scene) => self.screen.begin_again(),
-            Msg::Dress => run.dress(),
+            Msg::ThemeChanged => run.apply_theme(),
             Msg::Act(act) => self.act(act),
             Msg::Key(event) => {
                 let Some(act) = shortcuts::act(&event, &self.screen) else { return false };
                 event.prevent_default();
                 self.act(act);
             }
-            Msg::Link => _ = self.open_link(),
-            Msg::Went => self.went(),
-            Msg::Elsewhere(name) => run.session.borrow_mut().runs.changed_elsewhere(&name),
+            Msg::HashChanged => _ = self.open_link(),
+            Msg::HistoryPopped => self.went(),
+            Msg::StorageChanged(name) => run.session.borrow_mut().runs.changed_elsewhere(&name),
             Msg::News => {
                 let is_new = run.session.borrow_mut().hear();
                 if !is_new {
@@ -156,7 +156,7 @@ impl Component for Page {
         self.panels.follow(&mut self.screen);
         self.remember_way();
         self.remember_place();
-        self.look(0);
+        self.refresh(0);
         self.wake();
         true
     }
@@ -240,7 +240,7 @@ impl Page {
         // It is painted when the panels have followed, in `rendered`.
         let passed = std::mem::take(&mut self.since_look);
         self.is_stale = false;
-        self.look(passed);
+        self.refresh(passed);
         true
     }
 
@@ -262,17 +262,17 @@ impl Page {
     }
 
     /// Reads the run into what the page shows, `passed` real microseconds after the last time; 0 after an act.
-    fn look(&mut self, passed: i64) {
+    fn refresh(&mut self, passed: i64) {
         let Page { screen, panels, .. } = self;
         // The simulation stands still behind a real past. Only the list of runs can be open.
         let is_past = screen.open.main == MainView::Incident;
         if !is_past || passed == 0 && screen.open.page == RailPage::Runs || panels.past(screen).is_none() {
-            runs::look(screen);
+            runs::refresh(screen);
         }
         if !is_past {
             let Screen { run, ui, open, settings, .. } = screen;
-            run.look(ui, open, settings.is_embedded, passed);
-            panels.look(screen, passed);
+            run.refresh(ui, open, settings.is_embedded, passed);
+            panels.refresh(screen, passed);
         }
     }
 }
@@ -282,10 +282,10 @@ fn listeners(ctx: &Context<Page>, run: &RunView) -> Vec<Listener> {
     let Some(window) = web_sys::window() else { return Vec::new() };
     let key = ctx.link().batch_callback(|event: Event| event.dyn_into().ok().map(Msg::Key));
     let resize = ctx.link().callback(|_: Event| Msg::Changed(Change::Run));
-    let link = ctx.link().callback(|_: Event| Msg::Link);
-    let went = ctx.link().callback(|_: Event| Msg::Went);
+    let link = ctx.link().callback(|_: Event| Msg::HashChanged);
+    let went = ctx.link().callback(|_: Event| Msg::HistoryPopped);
     let name = |event: Event| js_sys::Reflect::get(&event, &"key".into()).ok()?.as_string();
-    let elsewhere = ctx.link().batch_callback(move |event: Event| name(event).map(Msg::Elsewhere));
+    let elsewhere = ctx.link().batch_callback(move |event: Event| name(event).map(Msg::StorageChanged));
     let session = run.session.clone();
     let mut listeners = vec![
         Listener::new(&window, "keydown", move |event| key.emit(event)),
@@ -296,9 +296,9 @@ fn listeners(ctx: &Context<Page>, run: &RunView) -> Vec<Listener> {
         Listener::new(&window, "storage", move |event| elsewhere.emit(event)),
     ];
     for query in ["(prefers-color-scheme: dark)", "(prefers-contrast: more)", "(forced-colors: active)"] {
-        let dress = ctx.link().callback(|_: Event| Msg::Dress);
+        let apply_theme = ctx.link().callback(|_: Event| Msg::ThemeChanged);
         if let Ok(Some(media)) = window.match_media(query) {
-            listeners.push(Listener::new(&media, "change", move |event| dress.emit(event)));
+            listeners.push(Listener::new(&media, "change", move |event| apply_theme.emit(event)));
         }
     }
     listeners.extend(drop::on_drop(ctx.link().callback(Msg::Act)).into_iter().flatten());

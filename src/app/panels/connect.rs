@@ -71,15 +71,15 @@ const FAULTS: &str = "# faults.txt\nafter 10s kill 1\nafter 25s start 1";
 const TEST: &str = "playground serve faults.txt -- pytest tests/";
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct ConnectState {
     /// Whether an application is connected, as far as this panel has seen; none before there is a cluster.
     is_connected: Option<bool>,
     is_copied: bool,
 }
 
-impl State {
+impl ConnectState {
     /// Opens by itself while nobody has connected, and makes room for the first who does.
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         self.is_copied &= screen.open.page == RailPage::Connect;
         let is_connected = {
             let player = &screen.run.session.borrow().player;

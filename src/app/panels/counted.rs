@@ -4,7 +4,7 @@ use crate::app::act::{Act, RailPage, Selected};
 use crate::app::ui::{Ui, aria, explained};
 use kafka_playground::scene::view::{ClusterView, Counter, Health};
 use kafka_playground::text::{Rich, Word, ids};
-use kafka_playground::world::fate::Judge;
+use kafka_playground::world::fate::RecordLedger;
 use yew::prelude::*;
 
 /// How many entries are listed.
@@ -38,7 +38,7 @@ pub(crate) fn numbers(ui: &Ui, health: Health, page: RailPage) -> Html {
 }
 
 /// The list of a counter.
-pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, judge: &Judge) -> Html {
+pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
     let entry = |selected: Selected, name: String, detail: String| {
         html! {
             <li>
@@ -52,7 +52,7 @@ pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, judge: &
         let isr = format!("ISR {} / {}", ids(&partition.isr), ids(&partition.replicas));
         entry(Selected::Partition(partition.partition.clone()), partition.partition.to_string(), isr)
     });
-    let records = judge.lost().filter(|_| counter == Counter::LostAfterAck).map(|(partition, position)| {
+    let records = ledger.lost().filter(|_| counter == Counter::LostAfterAck).map(|(partition, position)| {
         let epoch = format!("{} {}", ui.say(Word::LeaderEpoch), position.epoch);
         entry(Selected::Record(partition.clone(), position), format!("{partition}@{}", position.offset), epoch)
     });

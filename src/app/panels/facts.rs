@@ -5,7 +5,7 @@ use crate::app::screen::Screen;
 use crate::app::stage::why::voice_class;
 use crate::app::ui::arrow_keys::roam;
 use crate::app::ui::still::{has, use_still};
-use crate::app::ui::{Ui, chosen, clock_at, renew, rich};
+use crate::app::ui::{Ui, chosen, clock_at, rich, set_if_changed};
 use kafka_playground::kafka::fact::{Fact, Kind};
 use kafka_playground::lab::comparison::Side;
 use kafka_playground::lab::player::Player;
@@ -43,7 +43,7 @@ pub(crate) struct FactRow {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct FactsState {
     pub(crate) filter: Filter,
     /// Oldest first.
     rows: Rc<Vec<Rc<FactRow>>>,
@@ -53,14 +53,14 @@ pub(crate) struct State {
     since: i64,
 }
 
-impl State {
+impl FactsState {
     /// Stops time, and lists more.
     pub(crate) fn show_earlier(&mut self, screen: &mut Screen) {
         screen.run.session.borrow_mut().player.playing = false;
         self.earlier += 1;
     }
 
-    pub(crate) fn look(&mut self, screen: &mut Screen, passed: i64) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen, passed: i64) {
         let session = screen.run.session.borrow();
         let player = &session.player;
         if screen.run.has_moved {
@@ -72,7 +72,7 @@ impl State {
             self.since = 0;
             let room = ROOM.saturating_mul(4_usize.saturating_pow(self.earlier));
             let rows = facts(screen.ui.lang, player, (self.filter, room), &self.rows);
-            renew(&mut self.rows, rows);
+            set_if_changed(&mut self.rows, rows);
         }
         screen.status.1 += passed;
         // A question that stands still has said more.

@@ -4,7 +4,7 @@ use crate::app::act::{Act, RailPage};
 use crate::app::screen::Screen;
 use crate::app::timeline::charts;
 use crate::app::ui::open::Open;
-use crate::app::ui::{Ui, renew};
+use crate::app::ui::{Ui, set_if_changed};
 use kafka_playground::scene::metrics::{Metric, Metrics};
 use kafka_playground::text::{Word, metric_why};
 use yew::prelude::*;
@@ -12,7 +12,7 @@ use yew::prelude::*;
 /// At most so many charts.
 const CHARTS: usize = 6;
 
-pub(crate) struct State {
+pub(crate) struct MetricsState {
     metrics: Metrics,
     has_charts: bool,
     chosen: Vec<Metric>,
@@ -21,9 +21,9 @@ pub(crate) struct State {
     values: Vec<i64>,
 }
 
-impl Default for State {
-    fn default() -> State {
-        State {
+impl Default for MetricsState {
+    fn default() -> MetricsState {
+        MetricsState {
             metrics: Metrics::default(),
             has_charts: false,
             chosen: vec![
@@ -38,7 +38,7 @@ impl Default for State {
     }
 }
 
-impl State {
+impl MetricsState {
     /// Shows the charts with their list, or hides both.
     pub(crate) fn toggle(&mut self, open: &mut Open) {
         self.has_charts = !self.has_charts;
@@ -60,7 +60,7 @@ impl State {
         }
     }
 
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let run = &mut screen.run;
         let lab = &run.session.borrow().player.lab;
         if self.has_charts || screen.open.page == RailPage::Metrics {
@@ -71,7 +71,7 @@ impl State {
         let (charts, shown) = &mut run.overlay.charts;
         let mut read = charts::read(&self.metrics, chosen, &run.timeline.axes.axis, lab.now());
         read.charts.splice(..0, run.overlay.odds.take());
-        renew(charts, read);
+        set_if_changed(charts, read);
         *shown = self.has_charts.then_some(chosen.len());
     }
 

@@ -39,20 +39,20 @@ use yew::{Html, html};
 
 #[derive(Default)]
 pub(crate) struct Panels {
-    pub(crate) alternatives: alternatives::State,
-    pub(crate) connect: connect::State,
-    pub(crate) console: console::State,
-    pub(crate) facts: facts::State,
-    pub(crate) in_out: in_out::State,
-    pub(crate) incident: incident::State,
-    pub(crate) keys: keys::State,
-    pub(crate) metrics: metrics::State,
-    pub(crate) odds: search::odds::State,
-    pub(crate) questions: questions::State,
-    pub(crate) search: search::State,
-    pub(crate) selection: selection::State,
-    pub(crate) summary: summary::State,
-    pub(crate) what_if: what_if::State,
+    pub(crate) alternatives: alternatives::AlternativesState,
+    pub(crate) connect: connect::ConnectState,
+    pub(crate) console: console::ConsoleState,
+    pub(crate) facts: facts::FactsState,
+    pub(crate) in_out: in_out::InOutState,
+    pub(crate) incident: incident::IncidentState,
+    pub(crate) keys: keys::KeysState,
+    pub(crate) metrics: metrics::MetricsState,
+    pub(crate) odds: search::odds::OddsState,
+    pub(crate) questions: questions::QuestionsState,
+    pub(crate) search: search::SearchState,
+    pub(crate) selection: selection::SelectionState,
+    pub(crate) summary: summary::SummaryState,
+    pub(crate) what_if: what_if::WhatIfState,
 }
 
 impl Panels {
@@ -67,19 +67,19 @@ impl Panels {
     }
 
     /// Reads the run into what is open, `passed` real microseconds after the last time; 0 after an act.
-    pub(crate) fn look(&mut self, screen: &mut Screen, passed: i64) {
-        self.selection.look(screen);
-        self.keys.look(screen);
-        self.facts.look(screen, passed);
-        self.summary.look(screen);
-        self.what_if.look(screen);
-        self.alternatives.look(screen);
-        self.console.look(screen);
-        self.questions.look(screen, passed);
-        self.search.look(screen);
-        self.odds.look(screen);
-        self.metrics.look(screen);
-        self.connect.look(screen);
+    pub(crate) fn refresh(&mut self, screen: &mut Screen, passed: i64) {
+        self.selection.refresh(screen);
+        self.keys.refresh(screen);
+        self.facts.refresh(screen, passed);
+        self.summary.refresh(screen);
+        self.what_if.refresh(screen);
+        self.alternatives.refresh(screen);
+        self.console.refresh(screen);
+        self.questions.refresh(screen, passed);
+        self.search.refresh(screen);
+        self.odds.refresh(screen);
+        self.metrics.refresh(screen);
+        self.connect.refresh(screen);
         screen.run.has_moved = false;
     }
 
@@ -104,7 +104,7 @@ impl Panels {
             RailPage::Question => self.questions.panel(screen),
             RailPage::Metrics => self.metrics.view(ui),
             RailPage::Counted(counter) => {
-                let list = counted(ui, counter, &run.scene.view, &session.player.lab.world().judge);
+                let list = counted(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
                 html! { <>{ list }{ (counter == Counter::LostAfterAck).then(|| self.search.entry(ui)) }</> }
             }
             RailPage::Menu => menu(ui, settings, open.main, self.health(screen)),

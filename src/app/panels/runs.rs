@@ -16,7 +16,7 @@ use kafka_playground::world::script::Script;
 use std::rc::Rc;
 
 /// An open question ends when another run is opened.
-pub(crate) fn act(act: Run, questions: &mut questions::State, screen: &mut Screen) {
+pub(crate) fn act(act: Run, questions: &mut questions::QuestionsState, screen: &mut Screen) {
     let shared = screen.run.session.clone();
     let mut session = shared.borrow_mut();
     match act {
@@ -115,7 +115,7 @@ fn is_open(opened: Result<(), (usize, LineError)>, screen: &mut Screen) {
 }
 
 /// Renews the list, and lets the browser keep what changed.
-pub(crate) fn look(screen: &mut Screen) {
+pub(crate) fn refresh(screen: &mut Screen) {
     let mut session = screen.run.session.borrow_mut();
     let is_refused = session.save(false);
     if is_refused {
@@ -123,5 +123,5 @@ pub(crate) fn look(screen: &mut Screen) {
         screen.open.page(RailPage::Runs);
     }
     let Session { player, runs, .. } = &mut *session;
-    runs.look(screen.ui.lang, &player.lab, &screen.run.timeline.axes, screen.open.page == RailPage::Runs);
+    runs.refresh(screen.ui.lang, &player.lab, &screen.run.timeline.axes, screen.open.page == RailPage::Runs);
 }

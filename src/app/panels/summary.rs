@@ -5,7 +5,7 @@ mod report;
 use crate::app::act::{Act, RailPage, Summary as Of};
 use crate::app::screen::Screen;
 use crate::app::timeline::rhythm;
-use crate::app::ui::{Ui, aria, clock_at, renew, rich};
+use crate::app::ui::{Ui, aria, clock_at, rich, set_if_changed};
 use kafka_playground::scene::summary::{Summary, faults_at, outage};
 use kafka_playground::text::{Noted, Word, client_lines, losses, since, why_they_waited};
 use kafka_playground::world::account::{Client, Report};
@@ -14,7 +14,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct SummaryState {
     of: Of,
     summary: Summary,
     view: Rc<SummaryView>,
@@ -30,13 +30,13 @@ pub(crate) struct SummaryView {
     promised: Option<ReportView>,
 }
 
-impl State {
+impl SummaryState {
     pub(crate) fn choose(&mut self, of: Of) {
         self.of = of;
     }
 
     /// Reads on to the playhead.
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         screen.run.overlay.rhythm = None;
         if screen.open.page != RailPage::Summary {
             return;
@@ -53,7 +53,7 @@ impl State {
         let began = outage.and_then(|index| lab.commands().get(index));
         let began = began.map(|recorded| (clock_at(recorded.when.at).into(), faults_at(lab, outage.unwrap_or(0)).into()));
         let promised = review.map(|review| report::read(screen.ui.lang, &review, lab.world(), &name));
-        renew(&mut self.view, SummaryView { of: self.of, outage: began, report, promised });
+        set_if_changed(&mut self.view, SummaryView { of: self.of, outage: began, report, promised });
     }
 
     /// The rail's page.

@@ -8,7 +8,7 @@ use futures_channel::oneshot;
 use kafka_playground::lab::player::{LineError, OPENING, Player, Rate, Typed};
 use kafka_playground::scene::compose::DisplayList;
 use kafka_playground::sim::{Micros, SortedMap};
-use kafka_playground::world::act::CommandId;
+use kafka_playground::world::apply::CommandId;
 use kafka_playground::world::command::Command;
 use live::{Connection, Live, News};
 use runs::{RunId, Source};
@@ -34,7 +34,7 @@ pub(crate) struct Session {
     pub player: Player,
     pub speed: Speed,
     /// This run's place among those that can be returned to.
-    pub runs: runs::State,
+    pub runs: runs::RunsState,
     /// The cluster of the server that this page comes from.
     pub live: Option<Live>,
     /// What is open on the page, for links.
@@ -62,7 +62,7 @@ impl Default for Session {
         Session {
             player: opening(),
             speed: Speed::Director,
-            runs: runs::State::new(),
+            runs: runs::RunsState::new(),
             live: None,
             view: String::new(),
             drawn: Rc::default(),

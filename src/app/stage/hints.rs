@@ -5,7 +5,7 @@ use super::pieces::rect;
 use crate::app::stage::why::Line;
 use crate::app::ui::{XHTML, badge};
 use kafka_playground::lab::Lab;
-use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Bubble, End, Fold, Layout, Rect, Zoom};
 use kafka_playground::scene::measure::{Face, width};
 use kafka_playground::scene::path::{Point, n};
@@ -48,7 +48,7 @@ pub(crate) fn clicks(lab: &Lab) -> (u32, u32) {
     (count(|command| matches!(command, Command::Send { .. })), count(|command| matches!(command, Command::Kill { .. })))
 }
 
-pub(super) fn hints(props: &StageProps, cast: &Cast) -> Html {
+pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
     let StageProps { ui, layout, hint, .. } = props;
     let (has_send, has_power) = match *hint {
         Hint::Click { send, power } => (send && !props.view.producers.is_empty(), power),
@@ -60,7 +60,7 @@ pub(super) fn hints(props: &StageProps, cast: &Cast) -> Html {
     let has_power = has_power && (!has_send || layout.fold == Fold::Wide);
     // Any broker that runs will do where there is no room beside the one that matters.
     let runs = |row: &usize| props.view.brokers.get(*row).is_some_and(|broker| broker.state != BrokerState::Down);
-    let rows = next_leader(props, cast).into_iter().chain(0..layout.rows.len()).filter(runs);
+    let rows = next_leader(props, node_index).into_iter().chain(0..layout.rows.len()).filter(runs);
     let power = rows.filter(|_| has_power).find_map(|row| layout.power_hint(row, bubble_width(to_fail)));
     html! {
         <>
@@ -71,7 +71,7 @@ pub(super) fn hints(props: &StageProps, cast: &Cast) -> Html {
                 { bubble(!has_send, at, to_fail) }
             }
             if *hint == Hint::Guess {
-                { guess(props, cast).unwrap_or_default() }
+                { guess(props, node_index).unwrap_or_default() }
             }
         </>
     }
@@ -87,25 +87,25 @@ pub(super) fn expected(at: Rect, word: &'static str) -> Html {
 }
 
 /// The row of the broker that gets the first producer's next record, so that its failure concerns that record.
-fn next_leader(props: &StageProps, cast: &Cast) -> Option<usize> {
+fn next_leader(props: &StageProps, node_index: &NodeIndex) -> Option<usize> {
     let producer = props.view.producers.first()?;
     let next = props.cards.get(&producer.node).cloned().unwrap_or_default();
     let topic = next.topic(&props.view).filter(|topic| !topic.partitions.is_empty())?;
     let partition = producer.key_hash.partition(next.key?.as_bytes(), topic.partitions.len() as u32);
-    cast.row(topic.partitions.get(partition as usize)?.leader?)
+    node_index.row(topic.partitions.get(partition as usize)?.leader?)
 }
 
 /// Asks who leads next, beside the replica that led.
-fn guess(props: &StageProps, cast: &Cast) -> Option<Html> {
+fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let StageProps { ui, view, layout, targets, .. } = props;
     let partition = targets.as_ref()?.partition.as_ref()?;
     let led = view.partition(partition)?.logs.iter().find(|log| log.role == Role::WasLeader)?;
-    let (row, lane) = (*layout.rows.get(cast.row(led.broker)?)?, layout.columns.get(cast.column(partition)?)?.lane);
+    let (row, lane) = (*layout.rows.get(node_index.row(led.broker)?)?, layout.columns.get(node_index.column(partition)?)?.lane);
     let word = leader_hint(ui.lang, &partition.to_string());
     let width = bubble_width(&word);
     let x = (lane.middle_x() - width / 2.0).clamp(layout.rack.x, (layout.rack.right() - width).max(layout.rack.x));
     // A telephone has no room between the rows; the same stands under the rack.
-    let is_first = cast.row(led.broker) == Some(0);
+    let is_first = node_index.row(led.broker) == Some(0);
     let (y, tip) = if is_first { (row.bottom() + 14.0, row.bottom() - 2.0) } else { (row.y - 42.0, row.y + 2.0) };
     (layout.fold != Fold::Narrow).then(|| bubble(true, (Rect::new(x, y, width, 28.0), Point::new(lane.middle_x(), tip)), word))
 }
@@ -131,12 +131,12 @@ fn bubble(is_strong: bool, (at, tip): Bubble, words: impl Into<AttrValue>) -> Ht
 }
 
 /// The numbers of the chain that answers "Why?", each beside the node where that happened.
-pub(super) fn numbers(props: &StageProps, cast: &Cast) -> Html {
+pub(super) fn numbers(props: &StageProps, node_index: &NodeIndex) -> Html {
     let StageProps { layout, why, .. } = props;
     let mut taken: BTreeMap<NodeId, f64> = BTreeMap::new();
     let number = |(index, line): (usize, &Line)| {
         let node = line.node?;
-        let corner = match cast.end(node)? {
+        let corner = match node_index.end(node)? {
             End::Broker(row) => layout.rows.get(row).map(|row| Point::new(row.x, row.y + 22.0)),
             End::Producer(card) => layout.producers.get(card).map(|card| Point::new(card.right(), card.y + 14.0)),
             End::Outside(card) => layout.outside.get(card).map(|card| Point::new(card.right(), card.y + 12.0)),
@@ -151,7 +151,7 @@ pub(super) fn numbers(props: &StageProps, cast: &Cast) -> Html {
 }
 
 /// "acked, safe" beside the lane, with a line to the record in the new leader's log.
-pub(super) fn survivor(props: &StageProps, cast: &Cast) -> Option<Html> {
+pub(super) fn survivor(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let StageProps { ui, view, layout, survivor, .. } = props;
     let (partition, OffsetAndEpoch { offset, .. }) = survivor.as_ref().filter(|_| layout.zoom == Zoom::Cells)?;
     let shown = view.partition(partition)?;
@@ -159,7 +159,7 @@ pub(super) fn survivor(props: &StageProps, cast: &Cast) -> Option<Html> {
     if !(base..base + layout.slots as i64).contains(offset) {
         return None;
     }
-    let (row, column) = (cast.row(shown.leader?)?, cast.column(partition)?);
+    let (row, column) = (node_index.row(shown.leader?)?, node_index.column(partition)?);
     let text = acked_safe(ui.lang, &format!("{partition}@{offset}"));
     let width = 32.0 + width(&text, Face::Sans, 11.0);
     let x = layout.offset_x(column, base, *offset);

@@ -95,7 +95,7 @@ impl Stage {
         let (key, focus) = (event.key(), focus_of(&target));
         let next = match focus {
             Some(Focus::Cell(cell)) => next_cell(&key, cell, (props.layout.rows.len(), props.layout.columns.len())).map(Focus::Cell),
-            Some(Focus::Link(at)) => next_link(&key, at, links::lines(&props.view, &props.layout, &self.cast).len()).map(Focus::Link),
+            Some(Focus::Link(at)) => next_link(&key, at, links::lines(&props.view, &props.layout, &self.node_index).len()).map(Focus::Link),
             None => None,
         };
         if let Some(next) = next {

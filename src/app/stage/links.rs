@@ -4,7 +4,7 @@ use super::hit::Hit;
 use super::input::{Focus, tab_index};
 use crate::app::act::Selected;
 use crate::app::ui::{Ui, aria};
-use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{End, Fold, Layout, Zoom};
 use kafka_playground::scene::path::{Path, Point, n};
 use kafka_playground::scene::view::{ClusterView, LinkView};
@@ -57,9 +57,9 @@ pub(super) struct Line<'a> {
 
 impl<'a> Line<'a> {
     /// A link's line from one of the ends that its client has.
-    fn of(link: &'a LinkView, from: End, layout: &Layout, cast: &Cast) -> Option<Line<'a>> {
+    fn of(link: &'a LinkView, from: End, layout: &Layout, node_index: &NodeIndex) -> Option<Line<'a>> {
         let has_room = layout.zoom <= Zoom::Bars;
-        let (ends, path, is_reversed, stands) = match (from, cast.end(link.to)?) {
+        let (ends, path, is_reversed, stands) = match (from, node_index.end(link.to)?) {
             (client @ End::Consumer(_), End::Broker(row)) => (Ends::Consumer, layout.client_line(client, row), true, has_room),
             (client @ (End::Producer(_) | End::Outside(_)), End::Broker(row)) => {
                 (Ends::Producer, layout.client_line(client, row), false, has_room)
@@ -98,16 +98,16 @@ impl<'a> Line<'a> {
 }
 
 /// The lines that are drawn, each with its handle.
-pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, cast: &Cast) -> Vec<Line<'a>> {
+pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &NodeIndex) -> Vec<Line<'a>> {
     let mut found: Vec<Line> = Vec::new();
     // A program outside that writes and reads has two cards.
     let ends = |link: &LinkView| {
-        let (end, writer) = (cast.end(link.from), cast.writer(link.from));
+        let (end, writer) = (node_index.end(link.from), node_index.writer(link.from));
         end.into_iter().chain(writer.filter(|_| writer != end))
     };
     let all = view.links.iter().flat_map(|link| ends(link).map(move |from| (link, from)));
     for (link, from) in all {
-        let Some(mut line) = Line::of(link, from, layout, cast).filter(|line| line.stands || link.changed) else { continue };
+        let Some(mut line) = Line::of(link, from, layout, node_index).filter(|line| line.stands || link.changed) else { continue };
         // In portrait clients share rails to a port: their handles stand one behind another.
         let before = found.iter().filter(|other| other.link.to == link.to && other.ends == line.ends).count();
         line.handle = line.handle_at(layout, before);

@@ -31,7 +31,7 @@ pub(crate) use hints::{Hint, clicks};
 use hit::Hit;
 use input::{Focus, GridCell};
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{Card, Fold, Layout, Rect, Zoom};
 use kafka_playground::scene::path::{Point, n};
 use kafka_playground::scene::view::ClusterView;
@@ -109,7 +109,7 @@ pub(crate) struct Stage {
     link: usize,
     /// What gets the focus once it is drawn: through the lens, the next page isn't there before.
     next_focus: Option<Focus>,
-    cast: Cast,
+    node_index: NodeIndex,
     observer: Option<(ResizeObserver, Closure<dyn FnMut()>)>,
 }
 
@@ -118,12 +118,19 @@ impl Component for Stage {
     type Properties = StageProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        Stage { svg: NodeRef::default(), cell: (1, 0), link: 0, next_focus: None, cast: Cast::of(&ctx.props().view), observer: None }
+        Stage {
+            svg: NodeRef::default(),
+            cell: (1, 0),
+            link: 0,
+            next_focus: None,
+            node_index: NodeIndex::of(&ctx.props().view),
+            observer: None,
+        }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, _: &Self::Properties) -> bool {
         let StageProps { view, layout, .. } = ctx.props();
-        self.cast = Cast::of(view);
+        self.node_index = NodeIndex::of(view);
         self.cell = (self.cell.0.min(layout.rows.len()), self.cell.1.min(layout.columns.len()));
         true
     }
@@ -207,7 +214,7 @@ impl Stage {
     /// Everything that stands around the rack, and the rack itself.
     fn scene(&self, props: &StageProps) -> Html {
         let StageProps { ui, view, layout, selected, .. } = props;
-        let lines = links::lines(view, layout, &self.cast);
+        let lines = links::lines(view, layout, &self.node_index);
         html! {
             <>
                 { lanes(props) }
@@ -221,16 +228,16 @@ impl Stage {
                 { outside_cards(props) }
                 { producers(props) }
                 { consumers(props) }
-                { hints::survivor(props, &self.cast).unwrap_or_default() }
+                { hints::survivor(props, &self.node_index).unwrap_or_default() }
                 if let Some(of) = &props.supposed {
                     { supposed(ui, view, layout, of) }
                 }
                 if let Some(of) = &props.targets {
-                    { targets(ui, view, layout, &self.cast, of) }
+                    { targets(ui, view, layout, &self.node_index, of) }
                 }
-                { rings(ui, view, layout, &self.cast, &props.rings) }
-                { hints::hints(props, &self.cast) }
-                { hints::numbers(props, &self.cast) }
+                { rings(ui, view, layout, &self.node_index, &props.rings) }
+                { hints::hints(props, &self.node_index) }
+                { hints::numbers(props, &self.node_index) }
             </>
         }
     }

@@ -1,12 +1,12 @@
 //! The sentence under the rack: what happens now, and why. The last explanations can be read again.
 
 use crate::app::browser::prefers;
-use crate::app::ui::renew;
+use crate::app::ui::set_if_changed;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::Question;
-use kafka_playground::scene::caption::{Caption, Narrator, Reading, Told};
+use kafka_playground::scene::caption::{Caption, Narrator, PastCaption, Reading};
 use kafka_playground::scene::flight::FlightView;
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{EPOCH, Micros};
@@ -56,7 +56,14 @@ impl Narration {
     }
 
     /// Chooses the sentence of this instant, `passed` real microseconds after the last one.
-    pub(crate) fn look(&mut self, lang: Lang, player: &Player, (cluster, flights): (&ClusterView, &[FlightView]), rate: u64, passed: i64) {
+    pub(crate) fn refresh(
+        &mut self,
+        lang: Lang,
+        player: &Player,
+        (cluster, flights): (&ClusterView, &[FlightView]),
+        rate: u64,
+        passed: i64,
+    ) {
         let lab = &player.lab;
         self.survivor = None;
         if self.shows_earlier(lang, player, passed) {
@@ -80,7 +87,7 @@ impl Narration {
 
     /// Shows an earlier explanation, if one is asked for; while time runs, until it can have been read.
     fn shows_earlier(&mut self, lang: Lang, player: &Player, passed: i64) -> bool {
-        let happened: Vec<&Told> = self.narrator.told().filter(|told| has_happened(&player.lab, told)).collect();
+        let happened: Vec<&PastCaption> = self.narrator.told().filter(|told| has_happened(&player.lab, told)).collect();
         let (count, back) = (happened.len(), self.earlier.back);
         let told = back.checked_sub(1).and_then(|back| happened.get(back)).map(|told| (told.caption.clone(), told.entry.at));
         self.earlier = Earlier { count, ..Earlier::default() };
@@ -101,8 +108,8 @@ impl Narration {
     }
 
     pub(crate) fn say(&mut self, headline: Rich, because: Rich) {
-        renew(&mut self.headline, headline);
-        renew(&mut self.because, because);
+        set_if_changed(&mut self.headline, headline);
+        set_if_changed(&mut self.because, because);
     }
 
     /// A question said the same while time stood still.
@@ -122,6 +129,6 @@ impl Narration {
 }
 
 /// Whether an explanation is about this run and lies behind the playhead.
-fn has_happened(lab: &Lab, told: &Told) -> bool {
+fn has_happened(lab: &Lab, told: &PastCaption) -> bool {
     lab.facts().of_step(told.entry.step).any(|(_, entry)| Rc::ptr_eq(entry, &told.entry))
 }

@@ -8,7 +8,7 @@ use kafka_playground::scene::difference::{Differs, ReplicaDifference};
 use kafka_playground::scene::layout::{Anatomy, Rect, Zoom};
 use kafka_playground::scene::measure::{Face, width};
 use kafka_playground::scene::path::n;
-use kafka_playground::scene::view::{CellMark, CellView, ReplicaView, Role, Standing};
+use kafka_playground::scene::view::{CellMark, CellView, ReplicaHealth, ReplicaView, Role};
 use kafka_playground::text::{Term, Word, behind, replica_name, standing};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -178,7 +178,7 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
     let (x, y) = (geometry.cells, geometry.top + geometry.anatomy.role);
     let right = geometry.right() - 4.0;
     let role = |class: &'static str, word: Word| html! { <text {class} x={n(x + 13.0)} y={n(y)}>{ ui.say(word) }</text> };
-    let is_heir = matches!(view.standing, Standing::InElr | Standing::LastKnown);
+    let is_heir = matches!(view.standing, ReplicaHealth::InElr | ReplicaHealth::LastKnown);
     // A narrow lane has room for one of both.
     let has_both =
         |role: Word, standing: &str| x + 17.0 + width(ui.say(role), Face::Sans, 11.0) + width(standing, Face::Strong, 10.5) <= right;
@@ -187,7 +187,7 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
     let was = if view.role == Role::WasLeader { Word::WasLeader } else { Word::WasFollower };
     let standing_word = || {
         let class = if is_heir { "text-10 control-text" } else { "text-10 fault-text" };
-        let term = if view.standing == Standing::InElr { Term::Elr } else { Term::Isr };
+        let term = if view.standing == ReplicaHealth::InElr { Term::Elr } else { Term::Isr };
         html! {
             <text {class} text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(term)}><title />{ ui.say(standing(view.standing)) }</text>
         }

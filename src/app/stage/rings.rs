@@ -4,7 +4,7 @@ use super::targets::place;
 use crate::app::act::{Act, Search};
 use crate::app::ui::Ui;
 use kafka_playground::question::Thing;
-use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{End, Layout, Zoom};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::ClusterView;
@@ -20,10 +20,10 @@ pub(crate) struct Ring {
 }
 
 /// The rings; the search's form offers the same to keyboard and screen reader.
-pub(crate) fn rings(ui: &Ui, view: &ClusterView, layout: &Layout, cast: &Cast, rings: &[Ring]) -> Html {
+pub(crate) fn rings(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, rings: &[Ring]) -> Html {
     let ring = |Ring { node, name, is_spared }: &Ring| {
-        let (at, power) = (place(view, layout, cast, &Thing::Node(*node), None)?, layout.anatomy.power);
-        let (x, y, radius) = match cast.end(*node)? {
+        let (at, power) = (place(view, layout, node_index, &Thing::Node(*node), None)?, layout.anatomy.power);
+        let (x, y, radius) = match node_index.end(*node)? {
             End::Broker(_) if layout.zoom <= Zoom::Bars && power.w > 0.0 => (at.x + power.middle_x(), at.y + power.middle_y(), 20.0),
             End::Broker(_) => (at.x, at.middle_y(), (at.h / 2.0).min(12.0)),
             _ => (at.right() - 2.0, at.y + 2.0, 12.0),

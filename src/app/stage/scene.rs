@@ -2,13 +2,13 @@
 
 use super::painter::Painter;
 use kafka_playground::lab::Lab;
-use kafka_playground::scene::compose::{Cast, Composer, DisplayList, Kind, Picture};
+use kafka_playground::scene::compose::{Composer, DisplayList, Kind, NodeIndex, Picture};
 use kafka_playground::scene::flight::{FlightView, flights};
 use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan};
 use kafka_playground::scene::memory::Memory;
 use kafka_playground::scene::path::Point;
 use kafka_playground::scene::pulse::{moved_line, pulses};
-use kafka_playground::scene::read::{Emphasis, view};
+use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{MILLISECOND, Micros};
 use std::cell::RefCell;
@@ -30,7 +30,7 @@ pub(crate) struct Scene {
     pub(crate) layout: Rc<Layout>,
     /// The stage's size in CSS pixels.
     size: (f64, f64),
-    cast: Cast,
+    node_index: NodeIndex,
     composer: Composer,
     /// What flies, as the last look saw it; the painting that follows uses it too.
     pub(crate) flights: Option<Vec<FlightView>>,
@@ -43,7 +43,7 @@ pub(crate) struct Scene {
 }
 
 /// How the moving things are shown.
-pub(crate) struct Manner {
+pub(crate) struct PaintOptions {
     /// The speed of the cluster's time.
     pub(crate) rate: u64,
     pub(crate) is_paused: bool,
@@ -63,7 +63,7 @@ impl Scene {
             memory: Memory::default(),
             layout: Rc::default(),
             size: (1116.0, 556.0),
-            cast: Cast::default(),
+            node_index: NodeIndex::default(),
             composer: Composer::default(),
             flights: None,
             drawn,
@@ -84,20 +84,20 @@ impl Scene {
     }
 
     /// Reads what stands and what flies. How many slots a replica has is known here.
-    pub(crate) fn look(&mut self, lab: &Lab, fold: Fold, emphasis: Emphasis) {
+    pub(crate) fn refresh(&mut self, lab: &Lab, fold: Fold, options: ViewOptions) {
         self.memory.follow(lab.facts());
         let slots = self.layout.slots;
-        let view = view(lab.world(), &self.memory, &Emphasis { slots: slots.max(2), ..emphasis.clone() });
+        let view = view(lab.world(), &self.memory, &ViewOptions { slots: slots.max(2), ..options.clone() });
         if *self.view != view {
             self.view = Rc::new(view);
-            self.cast = Cast::of(&self.view);
+            self.node_index = NodeIndex::of(&self.view);
         }
         let plan = Plan { fold, size: self.size, counts: Counts::of(&self.view) };
         if self.layout.plan != plan {
             self.layout = Rc::new(Layout::new(plan));
             self.composer.layout_changed();
             if self.layout.slots != slots {
-                return self.look(lab, fold, emphasis);
+                return self.refresh(lab, fold, options);
             }
         }
         self.flights = Some(flights(lab.world()));
@@ -112,40 +112,40 @@ impl Scene {
     }
 
     /// Colours have changed.
-    pub(crate) fn dress(&mut self) {
+    pub(crate) fn apply_theme(&mut self) {
         if let Some(painter) = &mut self.painter {
             painter.theme_changed();
         }
     }
 
     /// Composes and paints what moves at the playhead.
-    pub(crate) fn paint(&mut self, lab: &Lab, manner: &Manner) {
+    pub(crate) fn paint(&mut self, lab: &Lab, options: &PaintOptions) {
         let Some(painter) = &mut self.painter else { return };
         if self.layout.fold == Fold::Strip {
             // There is no room for messages between its lines.
             return painter.paint(&DisplayList::default(), &self.layout);
         }
         let mut flights = self.flights.take().unwrap_or_else(|| flights(lab.world()));
-        if manner.is_live {
+        if options.is_live {
             flights.retain(|flight| flight.held || flight.arrives_at - flight.sent_at >= VISIBLE);
         }
-        let (now, rate) = (lab.now(), manner.rate);
+        let (now, rate) = (lab.now(), options.rate);
         let pulses =
-            if manner.is_still { Vec::new() } else { pulses(lab.facts().latest(), now, rate, &self.layout, &self.view, &self.cast) };
+            if options.is_still { Vec::new() } else { pulses(lab.facts().latest(), now, rate, &self.layout, &self.view, &self.node_index) };
         let moves = self.memory.moves().rev().take(MOVES);
-        let moved: Vec<_> = moves.filter_map(|moved| moved_line(moved, now, rate, &self.layout, &self.cast)).collect();
+        let moved: Vec<_> = moves.filter_map(|moved| moved_line(moved, now, rate, &self.layout, &self.node_index)).collect();
         let list = self.composer.compose(&Picture {
             view: &self.view,
             layout: &self.layout,
-            cast: &self.cast,
+            node_index: &self.node_index,
             flights: &flights,
             pulses: &pulses,
             moved: &moved,
             at: now,
-            selected: manner.selected,
-            hidden: if manner.has_background { &[] } else { BACKGROUND },
-            still: manner.is_still,
-            paused: manner.is_paused,
+            selected: options.selected,
+            hidden: if options.has_background { &[] } else { BACKGROUND },
+            still: options.is_still,
+            paused: options.is_paused,
         });
         painter.paint(&list, &self.layout);
         *self.drawn.borrow_mut() = list;

@@ -4,7 +4,7 @@ use crate::app::act::{Act, Questions};
 use crate::app::ui::Ui;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::question::Thing;
-use kafka_playground::scene::compose::Cast;
+use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{End, Layout, Rect, Zoom};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::ClusterView;
@@ -19,9 +19,9 @@ pub(crate) struct Targets {
 }
 
 /// The frames; the buttons under the scene say the same to keyboard and screen reader.
-pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, cast: &Cast, targets: &Targets) -> Html {
+pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, targets: &Targets) -> Html {
     let frame = |(option, thing): &(usize, Thing)| {
-        let at = place(view, layout, cast, thing, targets.partition.as_ref())?;
+        let at = place(view, layout, node_index, thing, targets.partition.as_ref())?;
         let act = Act::Questions(Questions::Guess(*option));
         let onclick = ui.act_of(move |event: MouseEvent| {
             event.stop_propagation();
@@ -40,10 +40,16 @@ pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, cast: &Cast,
 }
 
 /// Where a thing stands.
-pub(super) fn place(view: &ClusterView, layout: &Layout, cast: &Cast, thing: &Thing, about: Option<&TopicPartition>) -> Option<Rect> {
-    let lane = |partition: &TopicPartition| layout.columns.get(cast.column(partition)?).map(|column| column.lane);
+pub(super) fn place(
+    view: &ClusterView,
+    layout: &Layout,
+    node_index: &NodeIndex,
+    thing: &Thing,
+    about: Option<&TopicPartition>,
+) -> Option<Rect> {
+    let lane = |partition: &TopicPartition| layout.columns.get(node_index.column(partition)?).map(|column| column.lane);
     match thing {
-        Thing::Node(node) => match cast.end(*node)? {
+        Thing::Node(node) => match node_index.end(*node)? {
             End::Broker(row) => {
                 let row = *layout.rows.get(row)?;
                 let lane = about.and_then(lane).filter(|_| layout.zoom <= Zoom::Bars);

@@ -3,10 +3,10 @@
 use crate::app::act::{Act, Selected, Time};
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::lab::Lab;
-use kafka_playground::lab::why::{Moment, Question, What, why_all};
+use kafka_playground::lab::why::{CauseStep, Question, What, why_all};
 use kafka_playground::scene::cursor::Cursor;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Lang, Told, Voice, Word, happens, moment};
+use kafka_playground::text::{Lang, Sentence, Voice, Word, happens, moment};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::Entry;
 use std::rc::Rc;
@@ -18,17 +18,17 @@ pub(crate) struct Line {
     pub(crate) at: Micros,
     /// Where it happened.
     pub(crate) node: Option<NodeId>,
-    pub(crate) moment: Moment,
-    told: Told,
+    pub(crate) moment: CauseStep,
+    told: Sentence,
 }
 
 impl Line {
-    pub(crate) fn new(lang: Lang, world: &World, told: &Moment) -> Line {
+    pub(crate) fn new(lang: Lang, world: &World, told: &CauseStep) -> Line {
         Line { told: moment(lang, world, told), node: told.node(world), at: told.at, moment: told.clone() }
     }
 
     /// A line of a question's story, or of what set the scene up. Its commands are nobody's acts.
-    pub(crate) fn of_story(lang: Lang, world: &World, told: &Moment) -> Line {
+    pub(crate) fn of_story(lang: Lang, world: &World, told: &CauseStep) -> Line {
         let line = Line::new(lang, world, told);
         match &told.what {
             What::Command(command) => Line { told: happens(lang, world, command, told.acks.as_deref()), ..line },
@@ -66,7 +66,7 @@ impl Chain {
         self.selected = None;
     }
 
-    pub(crate) fn look(&mut self, lang: Lang, lab: &Lab, selected: Option<&Selected>) {
+    pub(crate) fn refresh(&mut self, lang: Lang, lab: &Lab, selected: Option<&Selected>) {
         let (facts, all) = (lab.facts(), lab.first_facts(usize::MAX));
         let is_same = self.selected.as_ref() == selected && self.lang == lang;
         let read = self.cursor.next(all).filter(|_| is_same);
@@ -91,7 +91,7 @@ impl Chain {
             };
             let chain = why_all(lab, &asked);
             let set_up = || lab.commands().iter().take(lab.opening());
-            let is_of_scene = |told: &Moment| match &told.what {
+            let is_of_scene = |told: &CauseStep| match &told.what {
                 What::Command(command) => self.is_story || set_up().any(|recorded| Rc::ptr_eq(&recorded.command, command)),
                 _ => false,
             };

@@ -11,7 +11,7 @@ pub(crate) mod view;
 use crate::app::act::{Sheet, Time};
 use crate::app::session::{Session, Speed};
 use crate::app::stage::why::Line;
-use crate::app::ui::{Ui, clock_at, renew};
+use crate::app::ui::{Ui, clock_at, set_if_changed};
 use beside::Beside;
 use charts::ChartsView;
 use kafka_playground::lab::Lab;
@@ -57,7 +57,7 @@ impl Horizon {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct TimelineState {
     chronicle: Chronicle,
     pub(crate) axes: Axes,
     view: Rc<TimelineView>,
@@ -77,7 +77,7 @@ pub(crate) struct State {
     pub(crate) is_story: bool,
 }
 
-impl State {
+impl TimelineState {
     /// Lets `real` microseconds pass, unless time is paused; true if anything may have changed.
     pub(crate) fn run(&mut self, session: &mut Session, real: i64) -> bool {
         session.catch_up();
@@ -162,7 +162,7 @@ impl State {
         self.director.moved();
     }
 
-    pub(crate) fn look(&mut self, lang: Lang, player: &Player, cluster: &ClusterView, window: f64) {
+    pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, cluster: &ClusterView, window: f64) {
         let lab = &player.lab;
         // At a fixed speed only the button that skips silence needs it, and each search copies the world.
         if self.pace.reason == Reason::Fixed && player.playing {
@@ -178,11 +178,11 @@ impl State {
         let track = if window < 560.0 { window - 24.0 } else { window - 112.0 };
         let skips = self.skips(lab);
         let next = if lab.is_in_past() { None } else { fenced_next(lab.world(), cluster) };
-        renew(&mut self.view, read::timeline(lang, &self.axes, track.max(200.0) as u32, next.map(|(broker, ..)| broker), skips));
+        set_if_changed(&mut self.view, read::timeline(lang, &self.axes, track.max(200.0) as u32, next.map(|(broker, ..)| broker), skips));
     }
 
     /// Reads the run that stands beside this one, if there is one.
-    pub(crate) fn look_beside(&mut self, lang: Lang, now: Micros, pair: Option<&Pair>) {
+    pub(crate) fn refresh_beside(&mut self, lang: Lang, now: Micros, pair: Option<&Pair>) {
         self.difference = pair.and_then(|pair| pair.next(now)).map(|next| next.entry.at);
         let Some(pair) = pair else {
             self.beside = None;

@@ -79,9 +79,9 @@ impl Component for Timeline {
             TimelineMsg::Up => self.is_held = false,
             TimelineMsg::Hover(event) => {
                 let lived = ctx.props().view.lived;
-                return self.look(self.x(&event).filter(|x| *x > 0 && *x <= lived));
+                return self.refresh(self.x(&event).filter(|x| *x > 0 && *x <= lived));
             }
-            TimelineMsg::Look(x) => return self.look(x),
+            TimelineMsg::Look(x) => return self.refresh(x),
         }
         false
     }
@@ -136,7 +136,7 @@ impl Timeline {
     }
 
     /// True when that is elsewhere than before.
-    fn look(&mut self, x: Option<X>) -> bool {
+    fn refresh(&mut self, x: Option<X>) -> bool {
         std::mem::replace(&mut self.looks_at, x) != x
     }
 

@@ -290,7 +290,7 @@ pub(crate) fn clock_at(at: Micros) -> Rc<str> {
 }
 
 /// Keeps a value that panels share, and replaces it only by one that differs: a panel whose values are the same isn't drawn again.
-pub(crate) fn renew<T: PartialEq>(kept: &mut Rc<T>, value: T) {
+pub(crate) fn set_if_changed<T: PartialEq>(kept: &mut Rc<T>, value: T) {
     if **kept != value {
         *kept = Rc::new(value);
     }

@@ -46,11 +46,11 @@ impl Settings {
                 _ = storage::set("keys", if is_on { "on" } else { "off" });
             }
         }
-        self.dress();
+        self.apply_theme();
     }
 
     /// Puts language and theme on the document's root, where styles and screen readers look for them.
-    pub(crate) fn dress(&self) {
+    pub(crate) fn apply_theme(&self) {
         let Some(root) = web_sys::window().and_then(|w| w.document()).and_then(|d| d.document_element()) else { return };
         let _ = root.set_attribute("lang", self.lang.tag());
         let _ = root.toggle_attribute_with_force("data-embed", self.is_embedded);

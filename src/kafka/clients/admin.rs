@@ -19,7 +19,7 @@ const RETRY_BACKOFF: Micros = 100 * MILLISECOND;
 const METADATA_MAX_AGE: Micros = 300 * SECOND;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-struct Asked {
+struct PendingCall {
     request: Rc<AdminRequest>,
     attempts: u32,
 }
@@ -29,7 +29,7 @@ pub struct Admin {
     brokers: Vec<NodeId>,
     next: u64,
     turn: usize,
-    asked: SortedMap<u64, Asked>,
+    asked: SortedMap<u64, PendingCall>,
     calls: SortedMap<CallId, u64>,
     /// In ZooKeeper mode, requests go to the controller that the metadata names.
     asks_controller: bool,
@@ -80,7 +80,7 @@ impl Admin {
     pub fn ask(&mut self, now: Micros, request: AdminRequest, out: &mut Effects) -> u64 {
         self.next += 1;
         let id = self.next;
-        self.asked.insert(id, Asked { request: Rc::new(request), attempts: 0 });
+        self.asked.insert(id, PendingCall { request: Rc::new(request), attempts: 0 });
         if now - self.refreshed_at > METADATA_MAX_AGE {
             self.controller = None;
         }

@@ -75,7 +75,7 @@ impl Records {
     }
 
     pub(super) fn look(&mut self, world: &World) {
-        self.lost = world.judge.lost().take(MOST_LOST).map(|(partition, position)| (partition.clone(), position)).collect();
+        self.lost = world.ledger.lost().take(MOST_LOST).map(|(partition, position)| (partition.clone(), position)).collect();
     }
 
     /// The name of a record that a fact calls `p1#7`.

@@ -68,7 +68,7 @@ impl Question {
     /// Once a leader has appended a sent record, its position says more than the send.
     pub fn settled(self, world: &World) -> Question {
         let Question::Send(record) = self else { return self };
-        let sent = world.judge.sends(NodeId(record.producer)).find(|sent| sent.record == record);
+        let sent = world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
         let position = sent.and_then(|sent| Some((&sent.partition, sent.appended?)));
         position.map_or(self, |(partition, position)| Question::Record(partition.clone(), position))
     }

@@ -9,7 +9,7 @@ const MOST: usize = 10_000;
 
 /// A fact of the run, by its number, and when it happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Moment {
+pub(super) struct FactAt {
     pub(super) at: Micros,
     pub(super) fact: u64,
 }
@@ -19,9 +19,9 @@ struct Batch {
     epoch: i32,
     first: i64,
     last: i64,
-    stored: Moment,
+    stored: FactAt,
     /// When it turned out that no leader has it any more.
-    gone: Moment,
+    gone: FactAt,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -33,17 +33,17 @@ pub(super) struct History {
 
 impl History {
     /// A leader has appended a batch.
-    pub(super) fn append(&mut self, epoch: i32, (first, last): (i64, i64), stored: Moment) {
+    pub(super) fn append(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
         push(&mut self.log, Batch { epoch, first, last, stored, gone: stored });
     }
 
     /// A leader has appended a batch that its successor will never see.
-    pub(super) fn append_in_vain(&mut self, epoch: i32, (first, last): (i64, i64), stored: Moment) {
+    pub(super) fn append_in_vain(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
         push(&mut self.gone, Batch { epoch, first, last, stored, gone: stored });
     }
 
     /// A new leader's log ends here.
-    pub(super) fn end_at(&mut self, end: i64, gone: Moment) {
+    pub(super) fn end_at(&mut self, end: i64, gone: FactAt) {
         while let Some(batch) = self.log.back().copied().filter(|batch| batch.last >= end) {
             self.log.pop_back();
             push(&mut self.gone, Batch { gone, ..batch });
@@ -51,13 +51,13 @@ impl History {
     }
 
     /// When the record at an offset was stored.
-    pub(super) fn at(&self, offset: i64) -> Option<Moment> {
+    pub(super) fn at(&self, offset: i64) -> Option<FactAt> {
         let at = self.log.partition_point(|batch| batch.last < offset);
         self.log.get(at).filter(|batch| batch.first <= offset).map(|batch| batch.stored)
     }
 
     /// When a record was lost.
-    pub(super) fn lost(&self, record: OffsetAndEpoch) -> Option<Moment> {
+    pub(super) fn lost(&self, record: OffsetAndEpoch) -> Option<FactAt> {
         let is_it = |batch: &&Batch| batch.epoch == record.epoch && (batch.first..=batch.last).contains(&record.offset);
         self.gone.iter().find(is_it).map(|batch| batch.gone)
     }

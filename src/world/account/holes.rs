@@ -2,7 +2,7 @@
 //!
 //! A record that is sent after the error makes no hole: the application knew, and chose to go on. Records without a key count as one key.
 
-use super::history::Moment;
+use super::history::FactAt;
 use super::report::Case;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::{RecordId, TopicPartition};
@@ -23,7 +23,7 @@ struct Unacknowledged {
     key: Option<Rc<str>>,
     /// Where a leader last appended it.
     appended: Option<OffsetAndEpoch>,
-    given_up: Option<Moment>,
+    given_up: Option<FactAt>,
     /// The offset of the first later record with its key that was acknowledged.
     successor: Option<i64>,
 }
@@ -52,7 +52,7 @@ impl Holes {
             Fact::RecordFailed { record, .. } if self.given_up == MOST => _ = self.records.remove(record),
             Fact::RecordFailed { record, .. } => {
                 if let Some(known) = self.records.get_mut(record) {
-                    known.given_up = Some(Moment { at: entry.at, fact: number });
+                    known.given_up = Some(FactAt { at: entry.at, fact: number });
                     self.given_up += 1;
                 }
             }
@@ -73,8 +73,8 @@ impl Holes {
     /// For each hole, the record behind it.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = Case> {
         self.records.iter().filter_map(|(record, of)| {
-            let (Moment { at, fact }, offset) = of.given_up.zip(of.successor)?;
-            let is_stored = of.appended.is_some_and(|position| !world.judge.fate(&of.partition, position).lost);
+            let (FactAt { at, fact }, offset) = of.given_up.zip(of.successor)?;
+            let is_stored = of.appended.is_some_and(|position| !world.ledger.fate(&of.partition, position).lost);
             // A transaction with a failed record can only be aborted, and the later ones go with it.
             let aborts =
                 world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());

@@ -1,7 +1,7 @@
 //! Storage faults: losing power, a disk or a log directory, and slow disks.
 
 use super::Cluster;
-use super::act::{Refusal, Requirement};
+use super::apply::{Refusal, Requirement};
 use super::node::Kind;
 use crate::kafka::fact::Fact;
 use crate::kafka::record::is_internal;

@@ -1,6 +1,6 @@
 //! Faults of single requests: of the one that a node gets next, or of one that somebody has in hand.
 
-use super::act::{Refusal, Requirement};
+use super::apply::{Refusal, Requirement};
 use super::{Cluster, Deferred};
 use crate::kafka::effect::Incoming;
 use crate::kafka::errors::ErrorCode;

@@ -2,7 +2,7 @@
 //!
 //! It keeps no history and no answers. Whoever wants to know more than its present state observes it: see [`World`](super::World).
 
-pub mod act;
+pub mod apply;
 mod client;
 mod disk;
 mod fault;

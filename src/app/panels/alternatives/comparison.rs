@@ -1,7 +1,7 @@
 //! How two runs compare that stand side by side: the outcomes, the first difference with its reason, and ways to go on.
 
 use crate::app::act::{Act, Time};
-use crate::app::stage::racks::{ComparisonView, Told};
+use crate::app::stage::racks::{ComparisonView, DifferenceView};
 use crate::app::ui::{Ui, ViewProps, explained, focus_unless_held, icon};
 use kafka_playground::text::Word;
 use kafka_playground::text::twin::{Figure, differences_passed, figures};
@@ -63,7 +63,7 @@ fn figure(Figure { label, values: [a, b], differs }: Figure) -> Html {
     html! { <tr class={differs.then_some("is-different")}><th scope="row">{ label }</th><td class="num">{ a }</td><td class="num">{ b }</td></tr> }
 }
 
-fn difference(ui: &Ui, title: Word, Told { at, clock, headline, because }: &Told) -> Html {
+fn difference(ui: &Ui, title: Word, DifferenceView { at, clock, headline, because }: &DifferenceView) -> Html {
     html! {
         <>
             <h3>

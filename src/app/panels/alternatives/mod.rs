@@ -7,7 +7,7 @@ use crate::app::act::RailPage;
 use crate::app::browser::frames::work;
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
-use crate::app::ui::{Ui, clock_at, renew};
+use crate::app::ui::{Ui, clock_at, set_if_changed};
 use comparison::Comparison;
 use kafka_playground::lab::alternatives::Alternatives;
 use kafka_playground::text::twin::alternatives;
@@ -19,12 +19,12 @@ use yew::{Html, html};
 const STEPS: usize = 500;
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct AlternativesState {
     all: Option<Alternatives>,
     view: Rc<AlternativesView>,
 }
 
-impl State {
+impl AlternativesState {
     /// Goes on trying for a frame; true if there was something left to try.
     pub(crate) fn advance(&mut self, screen: &Screen) -> bool {
         if screen.open.page != RailPage::Alternatives {
@@ -46,7 +46,7 @@ impl State {
         work(|| all.advance(STEPS))
     }
 
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         if screen.run.has_moved && screen.run.racks.is_open() {
             screen.say(screen.run.racks.said());
         }
@@ -57,7 +57,7 @@ impl State {
             rows: alternatives(screen.ui.lang, &all.rows),
             is_old: all.run().now() != screen.run.session.borrow().player.lab.now(),
         };
-        renew(&mut self.view, view);
+        set_if_changed(&mut self.view, view);
     }
 
     /// The rail's page: what could have been different, or how the run that stands beside this one compares.

@@ -10,7 +10,7 @@ use crate::app::ui::Ui;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::LineError;
 use kafka_playground::text::{Word, help, twin};
-use kafka_playground::world::act::Refusal;
+use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::grammar::ParseError;
 use std::rc::Rc;
 use view::{Console, ConsoleError, ConsoleLine};
@@ -21,14 +21,14 @@ use yew::{Html, html};
 const ROOM: usize = 30;
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct ConsoleState {
     lines: Rc<Vec<ConsoleLine>>,
     last: u64,
     /// The line that waits for the comparison which it began.
     compares: Option<u64>,
 }
 
-impl State {
+impl ConsoleState {
     /// Does what a line asks for.
     pub(crate) fn line(&mut self, line: &str, screen: &mut Screen) {
         // A phone's sheet must be open for its answer to be seen.
@@ -83,7 +83,7 @@ impl State {
     }
 
     /// Answers the line that began a comparison, once there is one or it was closed.
-    pub(crate) fn look(&mut self, screen: &Screen) {
+    pub(crate) fn refresh(&mut self, screen: &Screen) {
         let Some(number) = self.compares else { return };
         let answer = screen.run.racks.pair().map(|pair| {
             let said = pair.twin.stopped.as_ref().map(|stopped| twin::not_repeated(screen.ui.lang, stopped).text());

@@ -2,7 +2,7 @@
 
 mod pasted;
 mod picture;
-mod take_away;
+mod shell_scripts;
 pub(crate) mod view;
 
 use crate::app::screen::Screen;
@@ -12,13 +12,13 @@ use kafka_playground::lab::{Lab, is_whole};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::line_error;
 use kafka_playground::world::paste::{self, Paste};
-use kafka_playground::world::take_away::TakeAway;
+use kafka_playground::world::shell_scripts::ShellScripts;
 use std::rc::Rc;
 use view::InOut;
 use yew::{AttrValue, Html, NodeRef, html};
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct InOutState {
     text: AttrValue,
     /// It is a scenario already, as the console takes it.
     is_scenario: bool,
@@ -27,12 +27,12 @@ pub(crate) struct State {
     field: NodeRef,
 }
 
-impl State {
+impl InOutState {
     pub(crate) fn paste(&mut self, text: &str) {
         let is_scenario = is_whole(text);
         let paste = if is_scenario { Paste::default() } else { paste::read(text) };
         let field = self.field.clone();
-        *self = State { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), refused: None, field };
+        *self = InOutState { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), refused: None, field };
     }
 
     /// Mends a line as its problem proposes.
@@ -51,7 +51,7 @@ impl State {
     }
 
     pub(crate) fn view(&self, ui: &Ui, lab: &Lab) -> Html {
-        let mut scripts = TakeAway::default();
+        let mut scripts = ShellScripts::default();
         let given = lab.commands().iter().take(lab.applied());
         let blocks = given.flat_map(|recorded| scripts.block(recorded.when.at - EPOCH, &recorded.command)).collect();
         html! { <InOut {ui} text={&self.text} is_scenario={self.is_scenario} paste={&self.paste} refused={&self.refused} field={&self.field} blocks={Rc::new(blocks)} /> }

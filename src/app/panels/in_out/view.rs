@@ -2,12 +2,12 @@
 
 use super::pasted::{field, lines, load, summary};
 use super::picture::picture;
-use super::take_away::{copy, scripts};
+use super::shell_scripts::{copy, scripts};
 use crate::app::act::{Act, MainView};
 use crate::app::ui::{Ui, rich};
 use kafka_playground::text::{Word, in_out};
 use kafka_playground::world::paste::Paste;
-use kafka_playground::world::take_away::Block;
+use kafka_playground::world::shell_scripts::Block;
 use std::rc::Rc;
 use yew::prelude::*;
 

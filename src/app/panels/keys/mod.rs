@@ -4,19 +4,19 @@ mod moves;
 mod table;
 pub(crate) mod view;
 
-use crate::app::act::{MainView, Placing, RailPage, Tab, Which};
+use crate::app::act::{KeysAct, MainView, RailPage, Tab, Which};
 use crate::app::browser::window_width;
 use crate::app::screen::Screen;
-use crate::app::ui::{Ui, renew};
+use crate::app::ui::{Ui, set_if_changed};
 use kafka_playground::scene::inside::keys::{CLIENTS, Keys, MOST_PARTITIONS, Moved, Placed, agreement, example};
 use std::rc::Rc;
-use view::{Detail, KeysView, PlacingView};
+use view::{Detail, KeysView, Main};
 use yew::{AttrValue, Html, html};
 
 /// How many keys are drawn at first, and how many more each time: all of them would only be slow.
 const ROWS: usize = 100;
 
-pub(crate) struct State {
+pub(crate) struct KeysState {
     text: AttrValue,
     keys: Rc<Keys>,
     /// The two clients, by their index.
@@ -27,13 +27,13 @@ pub(crate) struct State {
     which: Which,
     rows: usize,
     selected: Option<usize>,
-    view: Rc<PlacingView>,
+    view: Rc<KeysView>,
 }
 
-impl Default for State {
-    fn default() -> State {
+impl Default for KeysState {
+    fn default() -> KeysState {
         let text = example();
-        State {
+        KeysState {
             keys: Rc::new(Keys::read(&text)),
             text: text.into(),
             clients: [0, 1],
@@ -47,22 +47,22 @@ impl Default for State {
     }
 }
 
-impl State {
-    pub(crate) fn act(&mut self, act: Placing, screen: &mut Screen) {
-        if matches!(act, Placing::Select(Some(_))) {
+impl KeysState {
+    pub(crate) fn act(&mut self, act: KeysAct, screen: &mut Screen) {
+        if matches!(act, KeysAct::Select(Some(_))) {
             screen.select(None);
             screen.open.page(RailPage::None);
             screen.open.tab(Tab::Selected);
         }
         match act {
-            Placing::Paste(text) => self.read(&text),
-            Placing::Generate(pattern) => self.read(&Keys::generate(&pattern)),
-            Placing::Client(which, client) => self.clients[which % 2] = client,
-            Placing::Topic(topic) => (self.topic, self.more) = (Some(topic), None),
-            Placing::Partitions(count) => self.more = Some(count),
-            Placing::List(which) => (self.which, self.rows) = (which, ROWS),
-            Placing::MoreRows => self.rows += ROWS * 4,
-            Placing::Select(key) => self.selected = key,
+            KeysAct::Paste(text) => self.read(&text),
+            KeysAct::Generate(pattern) => self.read(&Keys::generate(&pattern)),
+            KeysAct::Client(which, client) => self.clients[which % 2] = client,
+            KeysAct::Topic(topic) => (self.topic, self.more) = (Some(topic), None),
+            KeysAct::Partitions(count) => self.more = Some(count),
+            KeysAct::List(which) => (self.which, self.rows) = (which, ROWS),
+            KeysAct::MoreRows => self.rows += ROWS * 4,
+            KeysAct::Select(key) => self.selected = key,
         }
     }
 
@@ -72,7 +72,7 @@ impl State {
     }
 
     /// Renews what is shown, for the cluster as it is now.
-    pub(crate) fn look(&mut self, screen: &Screen) {
+    pub(crate) fn refresh(&mut self, screen: &Screen) {
         if screen.open.main != MainView::Keys {
             return;
         }
@@ -112,7 +112,7 @@ impl State {
         let mut listed: Vec<_> = listed.collect();
         let hidden = listed.len().saturating_sub(self.rows);
         listed.truncate(self.rows);
-        let view = PlacingView {
+        let view = KeysView {
             text: self.text.clone(),
             keys: self.keys.clone(),
             clients: self.clients,
@@ -128,11 +128,11 @@ impl State {
             rows: self.rows,
             window,
         };
-        renew(&mut self.view, view);
+        set_if_changed(&mut self.view, view);
     }
 
     pub(crate) fn view(&self, ui: &Ui) -> Html {
-        html! { <KeysView {ui} view={&self.view} /> }
+        html! { <Main {ui} view={&self.view} /> }
     }
 
     /// What the rail says about the selected key.

@@ -1,7 +1,7 @@
 //! More partitions: how the keys spread anew, and the button that adds the partitions in the cluster.
 
-use super::view::{PlacingView, topics};
-use crate::app::act::{Act, Placing};
+use super::view::{KeysView, topics};
+use crate::app::act::{Act, KeysAct};
 use crate::app::ui::{Ui, rich};
 use kafka_playground::scene::inside::keys::Moved;
 use kafka_playground::scene::path::n;
@@ -17,10 +17,10 @@ const RIGHT: f64 = 314.0;
 /// With more partitions than this, the ribbons are too thin to follow.
 const DRAWN: u32 = 24;
 
-pub(super) fn more_partitions(ui: &Ui, view: &PlacingView) -> Html {
+pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
     let moved = &*view.moved;
     let (from, to) = (moved.from, moved.to);
-    let set = |count: u32| ui.act(Act::Placing(Placing::Partitions(count)));
+    let set = |count: u32| ui.act(Act::Keys(KeysAct::Partitions(count)));
     let command = view.topic.as_ref().map(|topic| Command::Partitions { topic: topic.clone(), count: to as i32 });
     html! {
         <>
@@ -71,7 +71,7 @@ fn bars(counts: &[usize]) -> Vec<(f64, f64)> {
     counts.iter().map(bar).collect()
 }
 
-fn ribbons(ui: &Ui, view: &PlacingView, moved: &Moved) -> Html {
+fn ribbons(ui: &Ui, view: &KeysView, moved: &Moved) -> Html {
     let total = |side: fn(&(u32, u32, usize)) -> u32, count: u32| -> Vec<usize> {
         (0..count).map(|partition| moved.flows.iter().filter(|flow| side(flow) == partition).map(|flow| flow.2).sum()).collect()
     };

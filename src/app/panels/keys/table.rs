@@ -1,7 +1,7 @@
 //! The keys by partition: a square is the first client's choice, a circle the second's, and a line joins them where they differ.
 
-use super::view::PlacingView;
-use crate::app::act::{Act, Placing};
+use super::view::KeysView;
+use crate::app::act::{Act, KeysAct};
 use crate::app::ui::Ui;
 use crate::app::ui::arrow_keys::{presses, roam};
 use kafka_playground::scene::inside::keys::CLIENTS;
@@ -29,7 +29,7 @@ struct Columns {
 }
 
 impl Columns {
-    fn new(view: &PlacingView) -> Columns {
+    fn new(view: &KeysView) -> Columns {
         let rail = if view.window >= 1200.0 { 324.0 } else { 0.0 };
         let stage = view.window - rail;
         let width = match view.window {
@@ -46,7 +46,7 @@ impl Columns {
     }
 }
 
-pub(super) fn table(ui: &Ui, view: &PlacingView) -> Html {
+pub(super) fn table(ui: &Ui, view: &KeysView) -> Html {
     let at = Columns::new(view);
     let height = HEAD + ROW * view.listed.len() as f64 + 6.0;
     html! {
@@ -64,7 +64,7 @@ pub(super) fn table(ui: &Ui, view: &PlacingView) -> Html {
                 }
             </svg>
             if view.hidden > 0 {
-                <button type="button" class="text-button bordered" onclick={ui.act(Act::Placing(Placing::MoreRows))}>
+                <button type="button" class="text-button bordered" onclick={ui.act(Act::Keys(KeysAct::MoreRows))}>
                     { say::more_keys(ui.lang, view.hidden) }
                 </button>
             }
@@ -72,7 +72,7 @@ pub(super) fn table(ui: &Ui, view: &PlacingView) -> Html {
     }
 }
 
-fn head(ui: &Ui, view: &PlacingView, at: &Columns, height: f64) -> Html {
+fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
     let placed = &view.placed;
     let most = placed.records.iter().flatten().copied().max().unwrap_or(1).max(1);
     let topic = view.topic.as_deref().unwrap_or("-");
@@ -118,12 +118,12 @@ fn head(ui: &Ui, view: &PlacingView, at: &Columns, height: f64) -> Html {
     }
 }
 
-fn row(ui: &Ui, view: &PlacingView, at: &Columns, y: f64, (key, places, moves): (usize, [u32; 2], Option<u32>), is_first: bool) -> Html {
+fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (usize, [u32; 2], Option<u32>), is_first: bool) -> Html {
     let Some(row) = view.keys.rows.get(key) else { return Html::default() };
     let clients = view.clients.map(|client| &CLIENTS[client]);
     let label = say::row(ui.lang, row, clients, places, moves);
     let is_selected = view.selected == Some(key);
-    let select = Act::Placing(Placing::Select(Some(key)));
+    let select = Act::Keys(KeysAct::Select(Some(key)));
     let by_key = select.clone();
     let [one, other] = places.map(|place| at.middle(place));
     let middle = y + ROW / 2.0;

@@ -2,7 +2,7 @@
 
 use super::moves::more_partitions;
 use super::table::table;
-use crate::app::act::{Act, MainView, Placing, Which};
+use crate::app::act::{Act, KeysAct, MainView, Which};
 use crate::app::ui::{Ui, ViewProps, chosen, rich, text_field};
 use kafka_playground::kafka::clients::producer::partitioner::KeyHash;
 use kafka_playground::scene::inside::keys::{CLIENTS, Keys, Moved, Placed};
@@ -13,7 +13,7 @@ use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct PlacingView {
+pub(crate) struct KeysView {
     pub(super) text: AttrValue,
     pub(super) keys: Rc<Keys>,
     /// The two clients, by their index.
@@ -37,12 +37,12 @@ pub(crate) struct PlacingView {
 }
 
 #[function_component]
-pub(crate) fn KeysView(ViewProps { ui, view }: &ViewProps<PlacingView>) -> Html {
+pub(crate) fn Main(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     let oninput = ui.act_of(|event: InputEvent| {
         let field = event.target()?.dyn_into::<HtmlTextAreaElement>().ok()?;
-        Some(Act::Placing(Placing::Paste(field.value().into())))
+        Some(Act::Keys(KeysAct::Paste(field.value().into())))
     });
-    let generate = ui.submit(|fields| Some(Act::Placing(Placing::Generate(fields.text("pattern").into()))));
+    let generate = ui.submit(|fields| Some(Act::Keys(KeysAct::Generate(fields.text("pattern").into()))));
     html! {
         <div class="view keys">
             <section class="view-part" aria-labelledby="keys-go">
@@ -85,7 +85,7 @@ pub(crate) fn KeysView(ViewProps { ui, view }: &ViewProps<PlacingView>) -> Html 
 
 fn which(ui: &Ui, now: Which) -> Html {
     let option = |which: Which, word: Word| {
-        let pick = ui.act(Act::Placing(Placing::List(which)));
+        let pick = ui.act(Act::Keys(KeysAct::List(which)));
         html! {
             <label class={(which == now).then_some("is-on")}>
                 <input type="radio" name="which" class="visually-hidden" checked={which == now} onchange={pick} />
@@ -115,12 +115,12 @@ pub(super) fn mark(which: usize) -> Html {
     }
 }
 
-fn clients(ui: &Ui, view: &PlacingView) -> Html {
+fn clients(ui: &Ui, view: &KeysView) -> Html {
     let all = view.keys.rows.len();
     let pick = |which: usize, client: usize| {
         let name = say::client(&CLIENTS[client]);
         let label = format!("{}: {name}", ui.say(if which == 0 { Word::FirstClient } else { Word::SecondClient }));
-        let onchange = ui.act(Act::Placing(Placing::Client(which, client)));
+        let onchange = ui.act(Act::Keys(KeysAct::Client(which, client)));
         let group = if which == 0 { "client-1" } else { "client-2" };
         html! {
             <label class="keys-pick">
@@ -150,8 +150,8 @@ fn clients(ui: &Ui, view: &PlacingView) -> Html {
 }
 
 /// The topic whose partitions the keys go to.
-pub(super) fn topics(ui: &Ui, view: &PlacingView) -> Html {
-    let onchange = ui.act_of(|event: Event| Some(Act::Placing(Placing::Topic(chosen(&event)?.into()))));
+pub(super) fn topics(ui: &Ui, view: &KeysView) -> Html {
+    let onchange = ui.act_of(|event: Event| Some(Act::Keys(KeysAct::Topic(chosen(&event)?.into()))));
     html! {
         <select aria-label={ui.say(Word::Topic)} {onchange}>
             for topic in &view.topics {
@@ -162,7 +162,7 @@ pub(super) fn topics(ui: &Ui, view: &PlacingView) -> Html {
 }
 
 #[function_component]
-pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<PlacingView>) -> Html {
+pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     let close = ui.icon_button("x", Word::Close, Act::Go(MainView::Cluster));
     let key = view.selected.and_then(|at| view.keys.rows.get(at).zip(view.placed.places.get(at)));
     let Some((row, places)) = key else {
@@ -181,7 +181,7 @@ pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<PlacingView>) -> Html {
         <section class="panel selection">
             <header>
                 <h2><span class="kicker">{ ui.say(Word::Key) }</span><span class="mono">{ &*row.key }</span></h2>
-                { ui.icon_button("x", Word::Close, Act::Placing(Placing::Select(None))) }
+                { ui.icon_button("x", Word::Close, Act::Keys(KeysAct::Select(None))) }
             </header>
             <div class={if places[0] == places[1] { "verdict is-good" } else { "verdict" }}><b>{ headline }</b><p>{ why }</p></div>
             <ol class="keys-hashes">

@@ -1,6 +1,6 @@
 //! What a person does with questions: their texts are fetched, their run takes the place of the present one, and that one comes back.
 
-use super::{Phase, State, Turn};
+use super::{Phase, QuestionEvent, QuestionsState};
 use crate::app::act::{Act, MainView, Questions, RailPage, Sheet, Time};
 use crate::app::browser::fetch;
 use crate::app::screen::Screen;
@@ -10,7 +10,7 @@ use std::rc::Rc;
 use wasm_bindgen_futures::spawn_local;
 use yew::Callback;
 
-impl State {
+impl QuestionsState {
     pub(crate) fn act(&mut self, act: Questions, screen: &mut Screen) {
         match act {
             Questions::Open(name) => open(name, &screen.ui.on),
@@ -79,7 +79,7 @@ impl State {
         }
         let turn = self.advance(&mut screen.run.session.borrow_mut());
         match turn {
-            Some(Turn::Decided { outcome, is_judged }) => {
+            Some(QuestionEvent::Decided { outcome, is_judged }) => {
                 screen.open.page(RailPage::Question);
                 if screen.run.scene.layout.fold != Fold::Wide {
                     // The reason stands over the sheet.
@@ -92,8 +92,8 @@ impl State {
                     run.why.decided(&run.session.borrow().player.lab, run.selected.as_ref(), outcome);
                 }
             }
-            Some(Turn::Shown) => self.present(screen),
-            Some(Turn::Left) if screen.open.page == RailPage::Question => {
+            Some(QuestionEvent::Shown) => self.present(screen),
+            Some(QuestionEvent::Left) if screen.open.page == RailPage::Question => {
                 screen.open.page(RailPage::None);
                 screen.run.selected = None;
             }

@@ -17,20 +17,20 @@ use crate::app::stage::Hint;
 use crate::app::stage::targets::Targets;
 use crate::app::stage::why::Line;
 use crate::app::timeline::Horizon;
-use crate::app::ui::renew;
+use crate::app::ui::set_if_changed;
 pub(crate) use acts::open;
 use foot::Foot;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{Moment, Question as Cause, why};
+use kafka_playground::lab::why::{CauseStep, Question as Cause, why};
 use kafka_playground::question::index::{self, Entry, Section, titles};
-use kafka_playground::question::{Choice, Question, Run, Texts, Thing, Wrong};
+use kafka_playground::question::{Choice, Question, QuestionError, Run, Texts, Thing};
 use kafka_playground::text::{Lang, Rich, question_decided, question_of};
 use kafka_playground::world::World;
-use own::Own;
+use own::OwnRunQuestion;
 use panel::{AskedView, Panel};
-use progress::{Progress, Standing};
+use progress::{Attempt, Progress};
 use std::rc::Rc;
 use trials::{Trials, TrialsView};
 use yew::{AttrValue, Html, html};
@@ -52,7 +52,7 @@ enum Phase {
 }
 
 /// What became of the open question.
-enum Turn {
+enum QuestionEvent {
     /// The question about the person's own run goes on.
     Shown,
     /// `outcome` is the fact that decided it, if one did. What is only shown is not judged.
@@ -61,7 +61,7 @@ enum Turn {
     Left,
 }
 
-struct Asked {
+struct OpenQuestion {
     /// Its folder, or its name in a lesson.
     folder: Rc<str>,
     question: Question,
@@ -70,7 +70,7 @@ struct Asked {
     guess: Option<usize>,
     trials: Trials,
     /// What led to the fact that decided.
-    causes: Vec<Moment>,
+    causes: Vec<CauseStep>,
     /// The values of the run that is shown, and that run as it was recorded.
     choice: Choice,
     shown: Lab,
@@ -81,26 +81,26 @@ struct Asked {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct QuestionsState {
     shelf: Rc<Vec<Section>>,
     /// The lesson that was opened last.
     lesson: Rc<Vec<Section>>,
     progress: Rc<Progress>,
     /// Why the last text can't be used; empty if it could not be fetched.
     trouble: Option<Rc<str>>,
-    asked: Option<Asked>,
+    asked: Option<OpenQuestion>,
     /// The question about the person's own run, and whether it was asked before.
-    own: Option<Own>,
+    own: Option<OwnRunQuestion>,
     has_asked_own: bool,
     view: Rc<AskedView>,
     /// Its story is told in its own words, not by the narration.
     has_own_words: bool,
 }
 
-impl State {
+impl QuestionsState {
     /// With what the browser remembers of earlier visits.
-    pub(crate) fn remembered() -> State {
-        State { progress: Rc::new(Progress::remembered()), ..State::default() }
+    pub(crate) fn remembered() -> QuestionsState {
+        QuestionsState { progress: Rc::new(Progress::remembered()), ..QuestionsState::default() }
     }
 
     // ---- the list
@@ -127,7 +127,7 @@ impl State {
     }
 
     /// A text is wrong, so its question can't be asked.
-    fn refused(&mut self, wrong: &Wrong) {
+    fn refused(&mut self, wrong: &QuestionError) {
         self.trouble = Some(wrong.to_string().into());
     }
 
@@ -166,14 +166,14 @@ impl State {
     }
 
     /// Reads a question and runs it. One of a lesson brings the list of the others along.
-    fn read(&mut self, name: &str, texts: &Texts) -> Result<(Question, Run), Wrong> {
+    fn read(&mut self, name: &str, texts: &Texts) -> Result<(Question, Run), QuestionError> {
         let read = || {
             let question = Question::parse(texts)?;
             question.run().map(|run| (question, run))
         };
         let Some((link, _)) = name.rsplit_once('/') else { return read() };
         self.lesson = Rc::new(vec![Section::of_lesson(link)?]);
-        read().map_err(Wrong::in_lesson)
+        read().map_err(QuestionError::in_lesson)
     }
 
     /// Asks a question in a run of its own; the present one waits.
@@ -196,9 +196,9 @@ impl State {
         session.open(Player::of(shown.clone()), source);
         let (trials, choice) = (Trials::of(&question), question.own());
         // It waits until its outcome is seen, even if the page is closed before.
-        Rc::make_mut(&mut self.progress).note(&folder, Standing::Paused);
+        Rc::make_mut(&mut self.progress).note(&folder, Attempt::Paused);
         let (phase, guess, causes, seen) = (Phase::Asks, None, Vec::new(), Horizon::of(&shown, false));
-        self.asked = Some(Asked { folder, question, run, phase, guess, trials, causes, choice, shown, before, seen });
+        self.asked = Some(OpenQuestion { folder, question, run, phase, guess, trials, causes, choice, shown, before, seen });
         true
     }
 
@@ -219,7 +219,7 @@ impl State {
         // Real applications don't wait for an answer.
         let can_wait = !session.player.lab.is_followed();
         if can_wait && self.asked.is_none() && self.progress.total == 0 && !self.has_asked_own {
-            self.own = Own::about(&session.player.lab, broker);
+            self.own = OwnRunQuestion::about(&session.player.lab, broker);
             self.has_asked_own = true;
             session.player.playing &= self.own.is_none();
         }
@@ -287,20 +287,20 @@ impl State {
     }
 
     /// Follows the run: it stops where it asks and where it is decided, and an act in it leaves the question.
-    fn advance(&mut self, session: &mut Session) -> Option<Turn> {
+    fn advance(&mut self, session: &mut Session) -> Option<QuestionEvent> {
         if let Some(own) = &mut self.own {
             let before = own.phase();
             if !own.follow(&mut session.player) {
                 self.own = None;
-                return Some(Turn::Left);
+                return Some(QuestionEvent::Left);
             }
-            return (own.phase() != before).then_some(Turn::Shown);
+            return (own.phase() != before).then_some(QuestionEvent::Shown);
         }
         let asked = self.asked.as_mut()?;
         let player = &mut session.player;
         if !is_same_run(&player.lab, &asked.shown) {
             self.asked = None;
-            return Some(Turn::Left);
+            return Some(QuestionEvent::Left);
         }
         match asked.phase {
             // Whoever presses Play wants no guess.
@@ -312,8 +312,8 @@ impl State {
                 (asked.phase, asked.seen) = (Phase::Decided, Horizon::of(&player.lab, false));
                 let outcome = asked.run.outcome;
                 asked.causes = outcome.map(|fact| why(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
-                Rc::make_mut(&mut self.progress).note(&asked.folder, Standing::Answered);
-                return Some(Turn::Decided { outcome, is_judged: asked.run.right.is_some() });
+                Rc::make_mut(&mut self.progress).note(&asked.folder, Attempt::Answered);
+                return Some(QuestionEvent::Decided { outcome, is_judged: asked.run.right.is_some() });
             }
             Phase::Decided if player.lab.now() > asked.seen.at => asked.seen = Horizon::of(&player.lab, false),
             _ => {}
@@ -376,9 +376,9 @@ impl State {
     }
 
     /// Renews what the panels show, and what lies over the run.
-    pub(crate) fn look(&mut self, screen: &mut Screen, passed: i64) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen, passed: i64) {
         let (run, lang) = (&mut screen.run, screen.ui.lang);
-        self.refresh(lang, &run.session.borrow().player.lab, [&run.narration.headline, &run.narration.because]);
+        self.refresh_view(lang, &run.session.borrow().player.lab, [&run.narration.headline, &run.narration.because]);
         let phase = self.phase();
         // How a topic was made says nothing about what became of its records.
         let is_explained = phase == Some(Phase::Decided) && !run.why.lines.is_empty() && !matches!(run.selected, Some(Selected::Topic(_)));
@@ -398,14 +398,14 @@ impl State {
     }
 
     /// Renews what is said of the open question; `narration` is the caption where it has none.
-    fn refresh(&mut self, lang: Lang, lab: &Lab, narration: [&Rich; 2]) {
+    fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: [&Rich; 2]) {
         if let Some(own) = &self.own {
             let mut view = own.view(lang);
             self.has_own_words = view.phase != Phase::Plays;
             if !self.has_own_words {
                 view.caption = Rich::sentences(narration.map(Rich::clone));
             }
-            renew(&mut self.view, view);
+            set_if_changed(&mut self.view, view);
         }
         let Some(asked) = &self.asked else { return };
         let words = asked.question.words(lang);
@@ -443,7 +443,7 @@ impl State {
             twin: asked.run.twin.clone().filter(|_| is_decided && asked.choice == asked.question.own()),
             is_own_run: asked.choice == asked.question.own(),
         };
-        renew(&mut self.view, view);
+        set_if_changed(&mut self.view, view);
     }
 
     /// The open question as its panels show it.
@@ -479,7 +479,7 @@ impl State {
     }
 }
 
-impl Asked {
+impl OpenQuestion {
     /// Whether the title can't give the answer away.
     fn shows_title(&self) -> bool {
         self.phase == Phase::Decided || self.question.options().is_empty()
@@ -510,7 +510,7 @@ fn is_same_run(lab: &Lab, recorded: &Lab) -> bool {
 
 fn steps(lang: Lang, lab: &Lab) -> Vec<Line> {
     let given = lab.acts(lab.opening()).take_while(|(index, _)| *index < lab.applied());
-    given.map(|(_, given)| Line::of_story(lang, lab.world(), &Moment::given(lab, given))).collect()
+    given.map(|(_, given)| Line::of_story(lang, lab.world(), &CauseStep::given(lab, given))).collect()
 }
 
 fn partition(thing: Option<&Thing>) -> Option<TopicPartition> {

@@ -13,7 +13,7 @@ use kafka_playground::text::{Arg, Lang, fill, leader_asked, leader_elected};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::Cause;
 
-pub(super) struct Own {
+pub(super) struct OwnRunQuestion {
     partition: TopicPartition,
     failed: i32,
     failed_at: Micros,
@@ -29,9 +29,9 @@ pub(super) struct Own {
     leader: i32,
 }
 
-impl Own {
+impl OwnRunQuestion {
     /// About the partition of the person's last record, if the broker led it. None if it led nothing, or nobody could take over.
-    pub(super) fn about(lab: &Lab, failed: i32) -> Option<Own> {
+    pub(super) fn about(lab: &Lab, failed: i32) -> Option<OwnRunQuestion> {
         let world = lab.world();
         let image = world.metadata()?;
         let topics = image.topics.keys().filter(|topic| !is_internal(topic));
@@ -41,7 +41,7 @@ impl Own {
         let is_heir = |id: &i32| world.is_up(NodeId(*id)) && image.partition(&partition).is_some_and(|of| of.isr.contains(id));
         let mut heirs: Vec<i32> = replicas.iter().copied().filter(is_heir).collect();
         heirs.sort();
-        (!heirs.is_empty()).then_some(Own {
+        (!heirs.is_empty()).then_some(OwnRunQuestion {
             partition,
             failed,
             failed_at: world.now,

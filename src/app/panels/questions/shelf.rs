@@ -1,7 +1,7 @@
 //! The list of questions, each with a small picture of the instant that it asks about.
 
-use super::State;
-use super::progress::{Progress, Standing};
+use super::QuestionsState;
+use super::progress::{Attempt, Progress};
 use crate::app::act::{Act, Questions};
 use crate::app::ui::{Ui, icon};
 use kafka_playground::question::index::{Cell, Entry, Section};
@@ -20,7 +20,7 @@ pub(crate) struct ShelfProps {
     trouble: Option<Rc<str>>,
 }
 
-impl State {
+impl QuestionsState {
     /// The rail's page.
     pub(crate) fn shelf(&self, ui: &Ui) -> Html {
         let (next, trouble) = (self.next_folder(), self.trouble.clone());
@@ -62,10 +62,10 @@ fn is_next(entry: &Entry, next: &Option<Rc<str>>) -> bool {
 
 fn row(ui: &Ui, entry: &Entry, progress: &Progress, is_next: bool) -> Html {
     let standing = progress.of(&entry.folder);
-    let class = if standing == Some(Standing::Answered) { Some("is-answered") } else { is_next.then_some("is-next") };
+    let class = if standing == Some(Attempt::Answered) { Some("is-answered") } else { is_next.then_some("is-next") };
     let state = match standing {
-        Some(Standing::Answered) => html! { <>{ icon("check") }<span class="visually-hidden">{ ui.say(Word::Answered) }</span></> },
-        Some(Standing::Paused) => html! { ui.say(Word::Waits) },
+        Some(Attempt::Answered) => html! { <>{ icon("check") }<span class="visually-hidden">{ ui.say(Word::Answered) }</span></> },
+        Some(Attempt::Paused) => html! { ui.say(Word::Waits) },
         None if is_next => html! { ui.say(Word::Next) },
         None => Html::default(),
     };

@@ -3,7 +3,7 @@
 use crate::app::act::{Act, Questions};
 use crate::app::ui::arrow_keys::roam;
 use crate::app::ui::{Ui, aria, rich};
-use kafka_playground::question::{Choice, Ending, Question, Square};
+use kafka_playground::question::{Choice, Ending, Question, Variant};
 use kafka_playground::text::{Lang, Rich, Word, square_name};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -12,7 +12,7 @@ use yew::prelude::*;
 const LISTED: usize = 4;
 
 /// Which runs are done.
-pub(super) struct Trials(Vec<(Choice, Option<Square>)>);
+pub(super) struct Trials(Vec<(Choice, Option<Variant>)>);
 
 impl Trials {
     pub(super) fn of(question: &Question) -> Trials {
@@ -32,7 +32,7 @@ impl Trials {
         true
     }
 
-    pub(super) fn square(&self, choice: Choice) -> Option<&Square> {
+    pub(super) fn square(&self, choice: Choice) -> Option<&Variant> {
         self.0.iter().find(|(of, _)| *of == choice)?.1.as_ref()
     }
 }
@@ -64,7 +64,7 @@ impl TrialsView {
     pub(super) fn of(lang: Lang, question: &Question, trials: &Trials, shown: Choice) -> Option<TrialsView> {
         let values = |axis: usize| question.axes().get(axis).map(|axis| &axis.values[..]).unwrap_or_default();
         let words = |key: &str| question.words(lang).get(key);
-        let square = |(choice, square): &(Choice, Option<Square>)| {
+        let square = |(choice, square): &(Choice, Option<Variant>)| {
             let values = [1, 0].into_iter().filter_map(|axis| values(axis).get(choice[axis]).map(String::as_str));
             let (ending, option) = square.as_ref().map_or((None, None), |done| (Some(done.ending), done.option));
             let name = square_name(lang, &values.collect::<Vec<_>>().join(", "), ending.map(|ending| ending.text(lang)));

@@ -1,6 +1,6 @@
 //! The question of a search, with its price: what must hold, what may fail, and how often.
 
-use crate::app::act::{Act, Asked, RailPage, Search};
+use crate::app::act::{Act, RailPage, Search, SearchForm};
 use crate::app::stage::rings::Ring;
 use crate::app::ui::{Fields, Ui, rich};
 use kafka_playground::kafka::record::TopicPartition;
@@ -34,7 +34,7 @@ pub(super) struct FormView {
 }
 
 impl FormView {
-    pub(super) fn new(world: &World, asked: &Asked, refused: Option<AttrValue>, price: Option<Price>) -> FormView {
+    pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<Price>) -> FormView {
         let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
         let lacks = if !has_something_to_lose(world) {
             Some((Word::NothingToLose, Word::AddProducer))
@@ -58,7 +58,7 @@ impl FormView {
     }
 }
 
-pub(super) fn ask(ui: &Ui, asked: &Asked, view: &FormView, form: &NodeRef) -> Html {
+pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) -> Html {
     let FormView { refused, price, lacks, nodes, topics, senders } = view;
     let oninput = {
         let (form, nodes) = (form.clone(), nodes.clone());
@@ -153,8 +153,8 @@ pub(super) fn ask(ui: &Ui, asked: &Asked, view: &FormView, form: &NodeRef) -> Ht
     }
 }
 
-fn read(fields: &Fields, nodes: &[Ring]) -> Asked {
-    Asked {
+fn read(fields: &Fields, nodes: &[Ring]) -> SearchForm {
+    SearchForm {
         chosen: fields.text("promise"),
         own: fields.text("own"),
         kinds: Kind::ALL.into_iter().filter(|(name, _)| !fields.text(name).is_empty()).map(|(_, kind)| kind).collect(),

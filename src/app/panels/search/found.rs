@@ -3,7 +3,7 @@
 use crate::app::stage::why::Line;
 use kafka_playground::lab::link::link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::why::{Moment, What, why};
+use kafka_playground::lab::why::{CauseStep, What, why};
 use kafka_playground::lab::{Lab, Recorded};
 use kafka_playground::scene::summary::is_fault;
 use kafka_playground::search::schedule::Found;
@@ -33,13 +33,13 @@ impl FoundRun {
         let mut player = Player::open(&run.scenario).ok()?;
         let (lab, review) = (&player.lab, player.lab.review());
         let question = review.question(promise, lab.world());
-        let mut moments: Vec<Moment> = question.into_iter().flat_map(|question| why(lab, &question)).map(in_effect).collect();
+        let mut moments: Vec<CauseStep> = question.into_iter().flat_map(|question| why(lab, &question)).map(in_effect).collect();
         // The chain may leave out a fault that only made room for another one, and there may be none.
         let others = given(lab, first).into_iter().map(in_effect).filter(|moment| match &moment.what {
             What::Command(command) => moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what),
             _ => false,
         });
-        let others: Vec<Moment> = others.collect();
+        let others: Vec<CauseStep> = others.collect();
         moments.extend(others);
         moments.sort_by_key(|moment| moment.at);
         let view = FoundView {
@@ -58,17 +58,17 @@ impl FoundRun {
 }
 
 /// The commands from one on, as they take effect one after another.
-fn given(lab: &Lab, first: usize) -> Vec<Moment> {
+fn given(lab: &Lab, first: usize) -> Vec<CauseStep> {
     let delay = |command: &Command| if let Command::After { delay, .. } = command { *delay } else { 0 };
-    let moment = |(_, given): (_, &Recorded)| Moment { at: given.when.at + delay(&given.command), ..Moment::given(lab, given) };
-    let mut moments: Vec<Moment> = lab.acts(first).map(moment).collect();
+    let moment = |(_, given): (_, &Recorded)| CauseStep { at: given.when.at + delay(&given.command), ..CauseStep::given(lab, given) };
+    let mut moments: Vec<CauseStep> = lab.acts(first).map(moment).collect();
     moments.sort_by_key(|moment| moment.at);
     moments
 }
 
 /// A chain tells of a later command when it takes effect, so nothing needs to be said of the delay.
-fn in_effect(moment: Moment) -> Moment {
+fn in_effect(moment: CauseStep) -> CauseStep {
     let What::Command(given) = &moment.what else { return moment };
     let Command::After { command, .. } = &**given else { return moment };
-    Moment { what: What::Command(command.clone()), ..moment }
+    CauseStep { what: What::Command(command.clone()), ..moment }
 }

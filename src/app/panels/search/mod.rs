@@ -9,12 +9,12 @@ mod view;
 mod work;
 
 use super::runs;
-use crate::app::act::{Act, Asked, RailPage, Search, Sheet, Time};
+use crate::app::act::{Act, RailPage, Search, SearchForm, Sheet, Time};
 use crate::app::browser::worker::Worker;
 use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
 use crate::app::stage::Hint;
-use crate::app::ui::{Ui, clock_at, renew};
+use crate::app::ui::{Ui, clock_at, set_if_changed};
 use form::FormView;
 use found::FoundRun;
 use kafka_playground::lab::change::Change;
@@ -36,8 +36,8 @@ use yew::{Html, html};
 const UNTIL_STOPPED: usize = u32::MAX as usize;
 
 #[derive(Default)]
-pub(crate) struct State {
-    asked: Asked,
+pub(crate) struct SearchState {
+    asked: SearchForm,
     /// Why it can't be asked like this, in English and Korean.
     refused: Option<[String; 2]>,
     price: Option<Price>,
@@ -66,7 +66,7 @@ struct Begun {
     replayed: Option<RunId>,
 }
 
-impl State {
+impl SearchState {
     pub(crate) fn act(&mut self, act: &Search, screen: &mut Screen) {
         match act {
             Search::Choose(asked) => {
@@ -94,7 +94,7 @@ impl State {
             Search::GoOn => self.go_on(0, screen),
             Search::AtRandom => self.go_on(UNTIL_STOPPED, screen),
             Search::AskAgain => (self.search, self.worker, self.price) = (None, None, None),
-            Search::Told(news) => self.hear(news.as_deref(), screen),
+            Search::News(news) => self.hear(news.as_deref(), screen),
             Search::Replay(at) => self.replay(*at, screen),
             Search::Compare(setting) => {
                 self.replay(None, screen);
@@ -114,13 +114,13 @@ impl State {
     }
 
     fn question(&self, scenario: &str) -> Question {
-        let Asked { kinds, roles, spared, topic, faults, .. } = self.asked.clone();
+        let SearchForm { kinds, roles, spared, topic, faults, .. } = self.asked.clone();
         let nodes = roles.iter().map(|role| role.name().to_owned()).collect();
         Question { promise: self.asked.promise(), kinds, nodes, spared, topic, faults, ..Question::new(scenario) }
     }
 
     fn start(&mut self, task: &Task, screen: &Screen) {
-        self.worker = Worker::start(task, screen.ui.on.reform(|news: Option<News>| Act::Search(Search::Told(news.map(Rc::new)))));
+        self.worker = Worker::start(task, screen.ui.on.reform(|news: Option<News>| Act::Search(Search::News(news.map(Rc::new)))));
     }
 
     /// Searches from an instant on, at which the run had so many commands.
@@ -145,7 +145,7 @@ impl State {
     }
 
     /// Searches the same run for more.
-    fn next(&mut self, asked: &Asked, screen: &Screen) {
+    fn next(&mut self, asked: &SearchForm, screen: &Screen) {
         let Some(Begun { at, commands, report: Some(report), .. }) = self.search.take() else { return };
         self.asked = asked.clone();
         self.begin(self.question(&report.question.scenario), at, commands, screen);
@@ -203,10 +203,10 @@ impl State {
         }
     }
 
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let is_open = screen.open.page == RailPage::Search;
         match &mut self.search {
-            Some(begun) => begun.look(is_open, screen),
+            Some(begun) => begun.refresh(is_open, screen),
             // What it would take depends on the run and its instant. While time runs, the first answer is good enough.
             None if is_open => {
                 if screen.run.has_moved && self.worker.is_none() {
@@ -231,7 +231,7 @@ impl State {
             (run.narration.why, run.overlay.hint) = (None, Some(Hint::None));
         }
         let view = SearchView { asked: self.asked.clone(), form, answer: self.search.as_ref().map(Begun::answer) };
-        renew(&mut self.view, view);
+        set_if_changed(&mut self.view, view);
     }
 
     /// The rail's page.
@@ -295,7 +295,7 @@ impl Begun {
         self.replayed == Some(screen.run.session.borrow().runs.present())
     }
 
-    fn look(&mut self, is_open: bool, screen: &mut Screen) {
+    fn refresh(&mut self, is_open: bool, screen: &mut Screen) {
         if is_open && screen.run.session.borrow().runs.present() == self.run {
             let lab = &screen.run.session.borrow().player.lab;
             let is_change = |command: &Command| !matches!(command, Command::Send { .. } | Command::Produce { .. });

@@ -3,7 +3,7 @@
 use super::form::{FormView, ask};
 use super::found::FoundView;
 use super::grid::grid;
-use crate::app::act::{Act, Asked, RailPage, Search};
+use crate::app::act::{Act, RailPage, Search, SearchForm};
 use crate::app::stage::why::row_to;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
 use kafka_playground::search::fault::Kind;
@@ -25,7 +25,7 @@ const TOPICS: usize = 6;
 
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct SearchView {
-    pub(super) asked: Asked,
+    pub(super) asked: SearchForm,
     pub(super) form: FormView,
     pub(super) answer: Option<Answer>,
 }
@@ -84,7 +84,7 @@ fn headline(ui: &Ui, answer: &Answer) -> String {
     }
 }
 
-fn answered(ui: &Ui, asked: &Asked, answer: &Answer) -> Html {
+fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
     let Answer { promise, at, report, goes_on, is_done, found, .. } = answer;
     let report = report.as_deref();
     let tried = report.map_or(0, |report| report.levels.iter().map(|level| level.tally.tried()).sum());
@@ -234,7 +234,7 @@ fn buttons(ui: &Ui, answer: &Answer) -> Html {
 }
 
 /// What the verdict rests on, and what it says nothing about.
-fn covered(ui: &Ui, asked: &Asked, report: &Report, goes_on: bool) -> Html {
+fn covered(ui: &Ui, asked: &SearchForm, report: &Report, goes_on: bool) -> Html {
     let question = &report.question;
     // It ends with the first level that breaks the promise.
     let most = report.levels.last().map_or(0, |level| level.faults);
@@ -244,7 +244,7 @@ fn covered(ui: &Ui, asked: &Asked, report: &Report, goes_on: bool) -> Html {
     let next = |words: String, act: Search| {
         html! { <li><button type="button" class="button" disabled={goes_on} onclick={ui.act(Act::Search(act))}>{ words }</button></li> }
     };
-    let more = |change: &dyn Fn(&mut Asked)| {
+    let more = |change: &dyn Fn(&mut SearchForm)| {
         let mut more = asked.clone();
         change(&mut more);
         Search::Next(more)

@@ -5,7 +5,7 @@ use crate::app::screen::Screen;
 use kafka_playground::kafka::config::{self, Scope, Update};
 use kafka_playground::lab::player::LineError;
 use kafka_playground::lab::routine::Routine;
-use kafka_playground::world::act::Refusal;
+use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::{Command, ConfigResource};
 use kafka_playground::world::{ClientNode, World};
 use std::rc::Rc;

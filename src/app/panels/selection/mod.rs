@@ -21,14 +21,14 @@ mod view;
 use crate::app::act::RailPage;
 use crate::app::panels::forms::{self, FormsView};
 use crate::app::screen::Screen;
-use crate::app::ui::renew;
+use crate::app::ui::set_if_changed;
 use kafka_playground::scene::summary::Summary;
 use std::rc::Rc;
 use view::{Selection, SelectionView};
 use yew::{Html, html};
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct SelectionState {
     view: Rc<SelectionView>,
     /// What the whole run did to its clients.
     account: Summary,
@@ -36,18 +36,18 @@ pub(crate) struct State {
     pub(crate) forms: Rc<FormsView>,
 }
 
-impl State {
-    pub(crate) fn look(&mut self, screen: &Screen) {
+impl SelectionState {
+    pub(crate) fn refresh(&mut self, screen: &Screen) {
         let Screen { ui, open, run, .. } = screen;
         let (player, cluster) = (&run.session.borrow().player, &run.scene.view);
         if open.page == RailPage::Selection {
             let twin = run.racks.asked_twin();
             let (lab, cluster) = twin.unwrap_or((&player.lab, cluster));
             let read = view::read(ui.lang, lab, cluster, run.selected.as_ref(), run.inside.opened(), &mut self.account);
-            renew(&mut self.view, if twin.is_some() { read.of_twin() } else { read });
+            set_if_changed(&mut self.view, if twin.is_some() { read.of_twin() } else { read });
         }
         if open.has_send_form || matches!(open.page, RailPage::Selection | RailPage::Add) {
-            renew(&mut self.forms, forms::forms(player.lab.world(), cluster));
+            set_if_changed(&mut self.forms, forms::forms(player.lab.world(), cluster));
         }
     }
 

@@ -39,7 +39,7 @@ pub(crate) fn selected(thing: &Thing, world: &World) -> Selected {
 
 /// The record that was lost at an offset, else the one that lies there.
 fn record_at(world: &World, partition: &TopicPartition, offset: i64) -> OffsetAndEpoch {
-    let lost = world.judge.lost().find(|(of, position)| *of == partition && position.offset == offset);
+    let lost = world.ledger.lost().find(|(of, position)| *of == partition && position.offset == offset);
     let in_a_log = || world.brokers.values().find_map(|broker| broker.log(partition)?.epochs.epoch_for_offset(offset));
     let epoch = lost.map(|(_, position)| position.epoch).or_else(in_a_log);
     OffsetAndEpoch { epoch: epoch.unwrap_or(0), offset }

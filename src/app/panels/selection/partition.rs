@@ -6,7 +6,7 @@ use crate::app::stage::pieces::marker;
 use crate::app::ui::{Ui, explained, icon, label, pair, rich};
 use kafka_playground::kafka::protocol::ElectionType;
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::scene::view::{CellView, ClusterView, PartitionView, ReplicaView, Role, Standing};
+use kafka_playground::scene::view::{CellView, ClusterView, PartitionView, ReplicaHealth, ReplicaView, Role};
 use kafka_playground::scene::waiting::{self, Waiting};
 use kafka_playground::text::{self, Lang, Rich, Word, follower_fetching, ids, min_isr_of, safe_records, standing};
 use kafka_playground::world::World;
@@ -29,7 +29,7 @@ pub(crate) struct PartitionPanel {
 pub(super) fn read(lang: Lang, world: &World, cluster: &ClusterView, partition: &TopicPartition) -> Option<PartitionPanel> {
     let view = cluster.partition(partition)?;
     let waits = waiting::partition(world, cluster, partition).into_iter().find(|one| matches!(one, Waiting::Leader { .. }));
-    let (acknowledged, lost) = (world.judge.acknowledged(partition) as i64, world.judge.lost_of(partition));
+    let (acknowledged, lost) = (world.ledger.acknowledged(partition) as i64, world.ledger.lost_of(partition));
     Some(PartitionPanel {
         view: view.clone(),
         min_insync_replicas: cluster.topics.iter().find(|t| t.name == partition.topic).map_or(1, |t| t.min_insync_replicas),
@@ -157,9 +157,9 @@ fn replica(ui: &Ui, log: &ReplicaView) -> Html {
         Role::Unknown => ("role-sign is-follower", ui.say(Word::Starting).to_owned()),
     };
     let class = match log.standing {
-        Standing::InIsr => "replica-state",
-        Standing::InElr | Standing::LastKnown => "replica-state is-eligible",
-        Standing::Adding | Standing::Out => "replica-state is-out",
+        ReplicaHealth::InIsr => "replica-state",
+        ReplicaHealth::InElr | ReplicaHealth::LastKnown => "replica-state is-eligible",
+        ReplicaHealth::Adding | ReplicaHealth::Out => "replica-state is-out",
     };
     let watermark = if log.is_frozen() { "–".to_owned() } else { log.high_watermark.to_string() };
     let epochs: Vec<String> = log.epochs.iter().map(|(epoch, start)| format!("{epoch}:{start}")).collect();

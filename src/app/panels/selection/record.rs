@@ -66,7 +66,7 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition,
     Some(RecordPanel {
         partition: partition.clone(),
         position,
-        fate: world.judge.fate(partition, position),
+        fate: world.ledger.fate(partition, position),
         replicas: column.replicas.len(),
         leader: column.leader.filter(|leader| on.contains(leader)),
         on,
@@ -171,7 +171,7 @@ fn life(ui: &Ui, panel: &RecordPanel) -> Html {
             </li>
         }
     };
-    // The facts know when, and the judge whether: old facts are forgotten.
+    // The facts know when, and the ledger whether: old facts are forgotten.
     let time = |word, at: Option<Micros>, is_so: bool| step(word, is_so || at.is_some(), &at.map(clock_at).unwrap_or_default());
     html! {
         <ol class="lifeline" aria-label={ui.say(Word::Life)}>

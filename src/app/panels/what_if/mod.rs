@@ -6,7 +6,7 @@ use crate::app::act::{RailPage, Time, WhatIf};
 use crate::app::browser::frames::work;
 use crate::app::screen::Screen;
 use crate::app::stage::supposed::Supposed;
-use crate::app::ui::{Ui, clock_at, renew};
+use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::lab::player::{Player, REAL_TIME, Rate};
 use kafka_playground::lab::what_if::{Failure, Row, Table};
 use kafka_playground::scene::view::{BrokerState, ClusterView};
@@ -22,12 +22,12 @@ const STEPS: usize = 500;
 const OUTAGE_SPEED: Rate = 10 * REAL_TIME;
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct WhatIfState {
     failure: Failure,
     table: Option<Table>,
     /// The rows of the table before, shown until they are counted again.
     counted: Vec<Row>,
-    standing: Standing,
+    standing: ReplicaHealth,
     /// The row that is open; the scene shows it.
     selected: Option<usize>,
     has_pairs: bool,
@@ -35,9 +35,9 @@ pub(crate) struct State {
 }
 
 /// What the numbers depend on: each broker's state, each partition's leader and ISR.
-type Standing = (Vec<BrokerState>, Vec<(Option<i32>, Vec<i32>)>);
+type ReplicaHealth = (Vec<BrokerState>, Vec<(Option<i32>, Vec<i32>)>);
 
-impl State {
+impl WhatIfState {
     pub(crate) fn act(&mut self, act: &WhatIf) {
         match act {
             WhatIf::Fail(failure) => {
@@ -93,7 +93,7 @@ impl State {
         work(|| table.advance(wanted(), STEPS))
     }
 
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         if screen.run.has_moved {
             self.moved();
         }
@@ -111,7 +111,7 @@ impl State {
 
     /// Renews the table; gives what the scene supposes of the open row, and the sentence about it.
     fn read(&mut self, lang: Lang, player: &Player, cluster: &ClusterView) -> Option<(Supposed, Option<(Rich, Rich)>)> {
-        let standing: Standing =
+        let standing: ReplicaHealth =
             (cluster.brokers.iter().map(|b| b.state).collect(), cluster.partitions().map(|p| (p.leader, p.isr.clone())).collect());
         if self.standing != standing {
             self.standing = standing;
@@ -143,7 +143,7 @@ impl State {
             is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),
             is_old: table.at() != player.lab.now(),
         };
-        renew(&mut self.view, view);
+        set_if_changed(&mut self.view, view);
         let row = self.view.rows.get(self.selected?)?;
         let outcome = row.outcome.as_ref()?;
         let impacts = cluster.partitions().map(|column| text::impact(lang, &outcome.report, &column.partition)).collect();

@@ -4,7 +4,7 @@ mod picture;
 pub(crate) mod view;
 
 use crate::app::browser::{panic_report, storage};
-use crate::app::ui::{clock_at, renew};
+use crate::app::ui::{clock_at, set_if_changed};
 use js_sys::Date;
 use kafka_playground::lab::player::{LineError, Player, Rate};
 use kafka_playground::lab::{Lab, scenario_of};
@@ -111,7 +111,7 @@ struct Present {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct RunsState {
     present: Run,
     /// The one that was left last comes first.
     others: Vec<Run>,
@@ -235,10 +235,10 @@ impl Run {
     }
 }
 
-impl State {
+impl RunsState {
     /// The list of a visit, with the opening scene as the present run.
-    pub(crate) fn new() -> State {
-        State { present: Run::new(Date::now() as RunId, Source::Opening), ..State::default() }
+    pub(crate) fn new() -> RunsState {
+        RunsState { present: Run::new(Date::now() as RunId, Source::Opening), ..RunsState::default() }
     }
 
     /// The present run, recorded by this lab, is left for a new one.
@@ -470,7 +470,7 @@ impl State {
     // ---- what the page shows
 
     /// Renews the present run's name and, while the list is open, the list.
-    pub(crate) fn look(&mut self, lang: Lang, lab: &Lab, timeline: &Timeline, is_open: bool) {
+    pub(crate) fn refresh(&mut self, lang: Lang, lab: &Lab, timeline: &Timeline, is_open: bool) {
         let title = self.present.title(lang, self.present.first_of(lab).as_ref());
         let name = title.text().into();
         let rows = if is_open {
@@ -485,7 +485,7 @@ impl State {
         self.shared.take_if(|shared| shared.is_copied && Date::now() - self.copied_at > 3_000.0);
         let (shared, error) = (self.shared.clone(), self.error.clone());
         let (is_live, is_refused, is_held_back) = (self.present.is_live(), self.is_refused, self.is_held_back);
-        renew(&mut self.view, RunsView { name, is_live, rows, shared, error, is_refused, is_held_back });
+        set_if_changed(&mut self.view, RunsView { name, is_live, rows, shared, error, is_refused, is_held_back });
     }
 
     fn row(&self, run: &Run, title: Rich, picture: Picture, end: Micros) -> Row {

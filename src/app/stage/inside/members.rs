@@ -24,7 +24,7 @@ const ROOM: f64 = 372.0;
 
 /// How the members are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(super) struct Manner {
+pub(super) struct MemberOptions {
     pub(super) width: f64,
     /// The others are faint.
     pub(super) only: Option<Glance>,
@@ -66,14 +66,14 @@ impl Grid {
     }
 }
 
-pub(super) fn inside(ui: &Ui, view: &MembersInside, crew: &Crew, manner: Manner) -> Html {
+pub(super) fn inside(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> Html {
     let (headline, because) = say::summary(ui.lang, view);
     html! {
         <div class="members">
             { tools(ui, crew) }
             <p class="dim members-head"><span>{ say::size(ui.lang, view) }</span><span>{ ui.say(Word::ColumnIsPartition) }</span></p>
-            { tiles(ui, view, crew, manner) }
-            { dealt(ui, view, crew, (manner.width - 60.0).min(600.0)) }
+            { tiles(ui, view, crew, options) }
+            { dealt(ui, view, crew, (options.width - 60.0).min(600.0)) }
             <p class="caption" data-caption="true">{ rich(&headline) }{ " " }<span class="caption-why">{ rich(&because) }</span></p>
         </div>
     }
@@ -134,11 +134,11 @@ fn block(path: &mut String, x: f64, y: f64, wide: f64, tall: f64) {
     let _ = write!(path, "M{} {}h{}v{}h-{}z", n(x), n(y), n(wide), n(tall), n(wide));
 }
 
-fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, manner: Manner) -> Html {
-    let grid = Grid::new(view.tiles.len(), manner.width);
+fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> Html {
+    let grid = Grid::new(view.tiles.len(), options.width);
     let (mut shown, mut faint) = (Shapes::default(), Shapes::default());
     for (at, tile) in view.tiles.iter().enumerate() {
-        let shapes = if manner.only.is_none_or(|only| only.counts(tile)) { &mut shown } else { &mut faint };
+        let shapes = if options.only.is_none_or(|only| only.counts(tile)) { &mut shown } else { &mut faint };
         shapes.add(tile, grid.place(at), &grid, view.most_lag);
     }
     let node_of = |target: Option<Element>| -> Option<Act> {
@@ -158,7 +158,7 @@ fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, manner: Manner) -> Html {
     html! {
         <svg
             class="drawing members-tiles roam"
-            viewBox={format!("0 0 {} {}", n(manner.width), n(grid.height(view.tiles.len())))}
+            viewBox={format!("0 0 {} {}", n(options.width), n(grid.height(view.tiles.len())))}
             role="group"
             aria-label={ui.say(Word::Members)}
             {onclick}

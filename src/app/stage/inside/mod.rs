@@ -13,7 +13,7 @@ mod transaction;
 mod view;
 
 use crate::app::act::{Inside, Selected};
-use crate::app::ui::{Ui, renew};
+use crate::app::ui::{Ui, set_if_changed};
 use crew::Crew;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
@@ -31,7 +31,7 @@ use kafka_playground::scene::layout::Fold;
 use kafka_playground::text::Word;
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Acknowledgement, Command};
-use members::Manner;
+use members::MemberOptions;
 use producer::picked;
 use std::rc::Rc;
 use view::{Opened, OpenedView};
@@ -48,7 +48,7 @@ enum Body {
     Batches(ProducerInside),
     /// With the width it has, in CSS pixels.
     Rebalance(RebalanceInside, Crew, f64),
-    Members(MembersInside, Crew, Manner),
+    Members(MembersInside, Crew, MemberOptions),
     Transactions(TransactionInside),
     Records(ShareInside),
     /// It isn't there at this instant.
@@ -94,7 +94,7 @@ pub(crate) fn can_open(world: &World, thing: &Selected) -> bool {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct InsideState {
     thing: Option<Selected>,
     tab: Option<Inside>,
     compared: Compared,
@@ -103,7 +103,7 @@ pub(crate) struct State {
     view: Rc<OpenedView>,
 }
 
-impl State {
+impl InsideState {
     /// What is open.
     pub(crate) fn opened(&self) -> Option<&Selected> {
         self.thing.as_ref()
@@ -130,7 +130,7 @@ impl State {
     }
 
     /// `window` is its width in CSS pixels.
-    pub(crate) fn look(&mut self, player: &Player, selected: Option<&Selected>, window: f64) {
+    pub(crate) fn refresh(&mut self, player: &Player, selected: Option<&Selected>, window: f64) {
         let Some(thing) = &self.thing else { return };
         let world = player.lab.world();
         let tabs = tabs(world, thing);
@@ -142,14 +142,14 @@ impl State {
             }
             (Some(Inside::Members), Selected::Group(group)) => {
                 let read = inside::members::read(&mut self.compared, &player.lab, group);
-                let manner = Manner { width: width(window), only: self.only };
-                read.map(|view| Body::Members(view, crew::read(world, group, selected), manner))
+                let options = MemberOptions { width: width(window), only: self.only };
+                read.map(|view| Body::Members(view, crew::read(world, group, selected), options))
             }
             _ => tab.and_then(|tab| read(player, thing, tab, selected, window)),
         };
         let body = body.unwrap_or_default();
         let (kind, name) = named(world, thing);
-        renew(&mut self.view, OpenedView { kind, name, tabs, tab, body });
+        set_if_changed(&mut self.view, OpenedView { kind, name, tabs, tab, body });
     }
 
     /// Repeats the run for a frame, if what is open compares it with others; true while there is something left to do.
@@ -169,7 +169,7 @@ impl State {
     /// What the rail says about it, besides what is selected.
     pub(crate) fn beside(&self, ui: &Ui) -> Html {
         match &self.view.body {
-            Body::Members(view, crew, manner) if self.thing.is_some() => members::at_a_glance(ui, view, crew, manner.only),
+            Body::Members(view, crew, options) if self.thing.is_some() => members::at_a_glance(ui, view, crew, options.only),
             _ => Html::default(),
         }
     }

@@ -38,7 +38,7 @@ fn body(ui: &Ui, body: &Body) -> Html {
     match body {
         Body::Batches(view) => producer::inside(ui, view),
         Body::Rebalance(view, crew, width) => rebalance::inside(ui, view, crew, *width),
-        Body::Members(view, crew, manner) => members::inside(ui, view, crew, *manner),
+        Body::Members(view, crew, options) => members::inside(ui, view, crew, *options),
         Body::Transactions(view) => transaction::inside(ui, view),
         Body::Records(view) => share::inside(ui, view),
         Body::Nothing => html! { <p class="dim">{ ui.say(Word::NotHereNow) }</p> },

@@ -3,10 +3,10 @@
 pub(crate) mod side;
 mod view;
 
-use super::scene::{Manner, Scene};
+use super::scene::{PaintOptions, Scene};
 use crate::app::act::{Act, Selected};
 use crate::app::browser::frames::work;
-use crate::app::ui::{Ui, clock_at, renew};
+use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::kafka::fact::Subject;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
@@ -17,7 +17,7 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
 use kafka_playground::scene::difference::{self, Pictured};
 use kafka_playground::scene::layout::Fold;
-use kafka_playground::scene::read::{Emphasis, ends};
+use kafka_playground::scene::read::{ViewOptions, ends};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, Rich, twin};
@@ -36,7 +36,7 @@ const SIDE_BY_SIDE: f64 = 1_000.0;
 
 /// A difference in words.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Told {
+pub(crate) struct DifferenceView {
     pub(crate) at: Micros,
     pub(crate) clock: Rc<str>,
     pub(crate) headline: Rich,
@@ -51,9 +51,9 @@ pub(crate) struct ComparisonView {
     /// Why the run can't be repeated like this.
     pub(crate) stopped: Option<Rich>,
     pub(crate) outcomes: Option<[Outcome; 2]>,
-    pub(crate) first: Option<Told>,
+    pub(crate) first: Option<DifferenceView>,
     /// Why only one of them lost a record, if that is known and comes later.
-    pub(crate) led_to: Option<Told>,
+    pub(crate) led_to: Option<DifferenceView>,
     /// How many differences there are, and how many of them lie behind the playhead.
     pub(crate) count: usize,
     pub(crate) passed: usize,
@@ -61,14 +61,14 @@ pub(crate) struct ComparisonView {
     pub(crate) next: Option<Micros>,
 }
 
-pub(crate) struct State {
+pub(crate) struct RacksState {
     pair: Option<Pair>,
     /// That of the run, and that of its twin.
     scenes: [Scene; 2],
     /// How long ago both were compared, in real microseconds.
     since: i64,
     /// The differences that were put into words, by their indexes, and what they belong to.
-    told: BTreeMap<usize, Told>,
+    told: BTreeMap<usize, DifferenceView>,
     told_of: (Lang, Option<Rc<Comparison>>),
     sides: [Rc<SideView>; 2],
     /// Where the selected thing was selected: that run answers.
@@ -79,15 +79,15 @@ pub(crate) struct State {
     pub(crate) comparison: Rc<ComparisonView>,
 }
 
-impl State {
+impl RacksState {
     /// `on_size` hears the size of a rack in CSS pixels, and `on` what a person asks for.
-    pub(crate) fn new(on_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> State {
+    pub(crate) fn new(on_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RacksState {
         let in_twin = |act| match act {
             Act::Select(Some(thing)) | Act::OpenInside(Some(thing)) => Act::SelectInTwin(thing),
             act => act,
         };
         let side = |side| Rc::new(SideView { side, title: Rich::default(), differs: Rc::default() });
-        State {
+        RacksState {
             pair: None,
             scenes: [(); 2].map(|()| Scene::new(Rc::default(), on_size.clone())),
             since: 0,
@@ -166,8 +166,8 @@ impl State {
         a.resize(size) | b.resize(size)
     }
 
-    pub(crate) fn dress(&mut self) {
-        self.scenes.iter_mut().for_each(Scene::dress);
+    pub(crate) fn apply_theme(&mut self) {
+        self.scenes.iter_mut().for_each(Scene::apply_theme);
     }
 
     pub(crate) fn rendered(&mut self) {
@@ -192,7 +192,7 @@ impl State {
     }
 
     /// `window` is its width in CSS pixels.
-    pub(crate) fn look(&mut self, lang: Lang, player: &Player, selected: Option<&Selected>, window: f64) {
+    pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, selected: Option<&Selected>, window: f64) {
         let Some(pair) = &mut self.pair else { return };
         let run = &player.lab;
         if pair.twin.lab.now() != run.now() {
@@ -220,16 +220,16 @@ impl State {
             differs.or_else(|| ends.iter().next().map(|(partition, _)| partition.clone()))
         };
         let (fold, only) = if is_side_by_side { (Fold::Half, None) } else { (Fold::Strip, single()) };
-        let emphasis = Emphasis { record, only, ends, ..Emphasis::default() };
+        let options = ViewOptions { record, only, ends, ..ViewOptions::default() };
         for (scene, run) in self.scenes.iter_mut().zip(runs) {
-            scene.look(run, fold, emphasis.clone());
+            scene.refresh(run, fold, options.clone());
         }
         let [a, b] = [0, 1].map(|side| Pictured { world: worlds[side], view: &self.scenes[side].view });
         let is_there = runs[0].now() == runs[1].now();
         let titles = twin::sides(lang, &pair.twin.change, run.commands());
         for (kept, (title, (here, there))) in self.sides.iter_mut().zip(titles.into_iter().zip([(a, b), (b, a)])) {
             let (side, differs) = (kept.side, if is_there { difference::Difference::new(here, there) } else { Default::default() });
-            renew(kept, SideView { side, title, differs: Rc::new(differs) });
+            set_if_changed(kept, SideView { side, title, differs: Rc::new(differs) });
         }
     }
 
@@ -263,20 +263,20 @@ impl State {
         };
         let is_there = runs[1].now() == now && pair.comparison.is_some();
         let said = match passed.checked_sub(1).and_then(&mut tell) {
-            Some(Told { headline, because, .. }) => (headline, because),
+            Some(DifferenceView { headline, because, .. }) => (headline, because),
             None if !is_there => (twin::repeated_until(lang, runs[1].now()), Rich::default()),
             None => (twin::same_so_far(lang, self.sides.iter().all(|side| *side.differs == Default::default())), Rich::default()),
         };
-        renew(&mut self.view, RacksView { is_side_by_side, said });
-        renew(&mut self.comparison, comparison);
+        set_if_changed(&mut self.view, RacksView { is_side_by_side, said });
+        set_if_changed(&mut self.comparison, comparison);
     }
 
     /// Paints what moves on both.
-    pub(crate) fn paint(&mut self, run: &Lab, manner: &Manner) {
+    pub(crate) fn paint(&mut self, run: &Lab, options: &PaintOptions) {
         let Some(pair) = &self.pair else { return };
         for ((scene, run), side) in self.scenes.iter_mut().zip([run, &pair.twin.lab]).zip([Side::A, Side::B]) {
             // The other run may have another message by that number.
-            scene.paint(run, &Manner { selected: manner.selected.filter(|_| side == self.asked), ..*manner });
+            scene.paint(run, &PaintOptions { selected: options.selected.filter(|_| side == self.asked), ..*options });
         }
     }
 
@@ -290,7 +290,7 @@ impl State {
 }
 
 /// A difference in words. Its reason is known once the playhead has come to it.
-fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> Told {
+fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> DifferenceView {
     let at = difference.entry.at;
     let (headline, because) = if runs[0].now() >= at {
         twin::difference(lang, runs, difference)
@@ -299,7 +299,7 @@ fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> Told {
         [&mut a, &mut b].into_iter().for_each(|run| run.seek(at));
         twin::difference(lang, [&a, &b], difference)
     };
-    Told { at, clock: clock_at(at), headline, because }
+    DifferenceView { at, clock: clock_at(at), headline, because }
 }
 
 /// The partition that is shown where there is room for a single one: the selected one, or the last that differs.

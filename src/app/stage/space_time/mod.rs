@@ -5,14 +5,14 @@ mod view;
 
 use crate::app::act::{Act, MainView, Selected};
 use crate::app::stage::why::Line;
-use crate::app::ui::{Ui, aria, renew};
+use crate::app::ui::{Ui, aria, set_if_changed};
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::messages::Way;
-use kafka_playground::lab::why::Moment;
+use kafka_playground::lab::why::CauseStep;
 use kafka_playground::scene::cursor::Cursor;
 use kafka_playground::scene::layout::Fold;
-use kafka_playground::scene::space_time::{self, Asked, SpaceTime, may_move_leader, stretches};
+use kafka_playground::scene::space_time::{self, DiagramInput, SpaceTime, may_move_leader, stretches};
 use kafka_playground::scene::timeline::{CloseUp, Timeline, WIDTH};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId};
@@ -37,7 +37,7 @@ struct Shown {
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct SpaceTimeState {
     stretches: Vec<(Micros, Micros)>,
     /// The lanes that stay.
     nodes: Vec<NodeId>,
@@ -50,9 +50,9 @@ pub(crate) struct State {
     shown: Rc<Shown>,
 }
 
-impl State {
+impl SpaceTimeState {
     /// Reads the run again if the chain is another one, or if something happened that the diagram shows. Nothing after `end_at` is shown.
-    pub(crate) fn look(
+    pub(crate) fn refresh(
         &mut self,
         lang: Lang,
         lab: &Lab,
@@ -60,7 +60,7 @@ impl State {
         (chain, selected): (&Rc<Vec<Line>>, Option<&Selected>),
         end_at: Micros,
     ) {
-        let moments: Vec<&Moment> = chain.iter().map(|line| &line.moment).collect();
+        let moments: Vec<&CauseStep> = chain.iter().map(|line| &line.moment).collect();
         let is_same = Rc::ptr_eq(&self.chain, chain) && self.lang == lang;
         if !is_same && !chain.is_empty() {
             let is_message = matches!(selected, Some(Selected::Message(_)));
@@ -89,10 +89,11 @@ impl State {
             return;
         }
         (self.chain, self.lang, self.end_at) = (chain.clone(), lang, end_at);
-        let run = SpaceTime::read(&Asked { lab, chain: &moments, partition, stretches: &self.stretches, nodes: &self.nodes, end_at });
+        let run =
+            SpaceTime::read(&DiagramInput { lab, chain: &moments, partition, stretches: &self.stretches, nodes: &self.nodes, end_at });
         let things = run.lanes.iter().map(|lane| thing(cluster, lane.node)).collect();
         let beside = moments.iter().map(|moment| text::space_time::beside(lang, lab.world(), moment)).collect();
-        renew(&mut self.shown, Shown { run, partition: self.partition.clone(), things, beside });
+        set_if_changed(&mut self.shown, Shown { run, partition: self.partition.clone(), things, beside });
     }
 
     /// What the timeline shows too, in a window of this width; `stage` is the stage's.

@@ -11,7 +11,7 @@ use crate::app::screen::Screen;
 use crate::app::session::runs::RunId;
 use crate::app::timeline::charts::ChartView;
 use crate::app::timeline::read::X;
-use crate::app::ui::{Ui, clock_at, renew};
+use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::scene::layout::Fold;
 use kafka_playground::scene::timeline::Axis;
 use kafka_playground::search::counting::Count;
@@ -36,7 +36,7 @@ const RATE: u32 = 10;
 /// How many small charts the one over the timeline is as high as.
 const ROWS: usize = 3;
 
-pub(crate) struct State {
+pub(crate) struct OddsState {
     plan: Plan,
     /// Why it can't be counted, in English and Korean.
     refused: Option<[String; 2]>,
@@ -45,10 +45,10 @@ pub(crate) struct State {
     view: Rc<OddsView>,
 }
 
-impl Default for State {
-    fn default() -> State {
+impl Default for OddsState {
+    fn default() -> OddsState {
         let plan = Plan { rate: Some(RATE), ..Plan::RESTART };
-        State { plan, refused: None, worker: None, begun: None, view: Rc::default() }
+        OddsState { plan, refused: None, worker: None, begun: None, view: Rc::default() }
     }
 }
 
@@ -79,7 +79,7 @@ struct Opened {
     id: RunId,
 }
 
-impl State {
+impl OddsState {
     pub(crate) fn act(&mut self, act: &Odds, screen: &mut Screen) {
         match act {
             Odds::Ask(event) => {
@@ -102,7 +102,7 @@ impl State {
                 self.begun.iter_mut().for_each(|begun| (begun.goes_on, begun.pace) = (true, Pace::default()));
             }
             Odds::AskAgain => (self.begun, self.worker) = (None, None),
-            Odds::Told(news) => self.hear(news.as_deref(), screen),
+            Odds::News(news) => self.hear(news.as_deref(), screen),
             Odds::Open(of, loses) => {
                 self.begun.iter_mut().for_each(|begun| begun.of = *of);
                 self.wish(Wish::OpenRun { of: *of, loses: *loses });
@@ -125,7 +125,7 @@ impl State {
     fn begin(&mut self, screen: &Screen) {
         let lab = &screen.run.session.borrow().player.lab;
         let task = Task::Odds { scenario: lab.scenario_so_far(), plan: self.plan.clone(), runs: RUNS };
-        self.worker = Worker::start(&task, screen.ui.on.reform(|news: Option<News>| Act::Odds(Odds::Told(news.map(Rc::new)))));
+        self.worker = Worker::start(&task, screen.ui.on.reform(|news: Option<News>| Act::Odds(Odds::News(news.map(Rc::new)))));
         self.refused = None;
         self.begun = Some(Begun {
             at: clock_at(lab.now()),
@@ -163,10 +163,10 @@ impl State {
         }
     }
 
-    pub(crate) fn look(&mut self, screen: &mut Screen) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let lang = screen.ui.lang;
         if let Some(begun) = &mut self.begun {
-            begun.look(&self.plan.event, screen);
+            begun.refresh(&self.plan.event, screen);
         }
         if screen.open.page != RailPage::Odds {
             return;
@@ -184,7 +184,7 @@ impl State {
                 answer: self.begun.as_ref().map(Begun::answer),
             }
         };
-        renew(&mut self.view, view);
+        set_if_changed(&mut self.view, view);
     }
 
     /// The rail's page.
@@ -213,7 +213,7 @@ impl Begun {
     }
 
     /// Over the timeline of the run that was opened stands when the others lost their records.
-    fn look(&mut self, event: &Event, screen: &mut Screen) {
+    fn refresh(&mut self, event: &Event, screen: &mut Screen) {
         let Some(opened) = self.opened.as_mut().filter(|opened| opened.is_shown(screen)) else { return };
         let lang = screen.ui.lang;
         if opened.lang != lang {

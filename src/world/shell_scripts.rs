@@ -38,7 +38,7 @@ pub struct Piece {
 /// The export of one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block {
-    /// The time passed to [`TakeAway::block`].
+    /// The time passed to [`ShellScripts::block`].
     pub at: Micros,
     pub note: Note,
     pub text: Vec<Piece>,
@@ -53,7 +53,7 @@ impl Block {
 
 /// Exports commands one after the other. It remembers clients and cuts, because later commands refer to them.
 #[derive(Clone, Debug, Default)]
-pub struct TakeAway {
+pub struct ShellScripts {
     producers: Vec<(Rc<str>, Configs)>,
     consumers: Vec<(Rc<str>, Option<Rc<str>>)>,
     cuts: Vec<(NodeName, NodeName)>,
@@ -64,7 +64,7 @@ const SERVERS: &str = "--bootstrap-server $B";
 /// Longer scripts continue on the next line.
 const WIDTH: usize = 64;
 
-impl TakeAway {
+impl ShellScripts {
     /// Exports a command; `None` if there is nothing to do for it, as for `wait`.
     pub fn block(&mut self, at: Micros, command: &Command) -> Option<Block> {
         let note = self.write(command)?;

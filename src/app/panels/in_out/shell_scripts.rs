@@ -3,7 +3,7 @@
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::text::{Word, clock_short, in_out};
-use kafka_playground::world::take_away::Block;
+use kafka_playground::world::shell_scripts::Block;
 use yew::prelude::*;
 
 /// At most so many scripts are shown: more would only be slow.

@@ -2,10 +2,10 @@
 
 use kafka_playground::world::command::Command;
 use kafka_playground::world::grammar::COMMANDS;
-use kafka_playground::world::take_away::{Block, Note, TakeAway};
+use kafka_playground::world::shell_scripts::{Block, Note, ShellScripts};
 
 fn blocks(lines: &[&str]) -> Vec<Block> {
-    let mut scripts = TakeAway::default();
+    let mut scripts = ShellScripts::default();
     lines.iter().filter_map(|line| scripts.block(0, &Command::parse(line).unwrap_or_else(|e| panic!("{line}: {e}")))).collect()
 }
 

@@ -12,7 +12,7 @@ const HORIZON: Micros = 600 * SECOND;
 
 /// The search for the next instant of a kind.
 #[derive(Clone, Debug)]
-pub struct Ahead {
+pub struct Lookahead {
     /// Whether a step was of that kind, by the world after it and the facts it stated.
     is_wanted: fn(&World, &[Entry]) -> bool,
     scout: Option<Scout>,
@@ -28,9 +28,9 @@ struct Scout {
     is_there: bool,
 }
 
-impl Ahead {
-    pub fn new(is_wanted: fn(&World, &[Entry]) -> bool) -> Ahead {
-        Ahead { is_wanted, scout: None }
+impl Lookahead {
+    pub fn new(is_wanted: fn(&World, &[Entry]) -> bool) -> Lookahead {
+        Lookahead { is_wanted, scout: None }
     }
 
     /// The instant after the playhead, as soon as it is known.

@@ -3,7 +3,7 @@
 use crate::app::timeline::read::TimelineView;
 use kafka_playground::incident::Incident;
 use kafka_playground::incident::events::{Event, events};
-use kafka_playground::incident::replica::{Standing, standings};
+use kafka_playground::incident::replica::{ClusterHealth, standings};
 use kafka_playground::incident::report::Report;
 use kafka_playground::scene::timeline::{Axis, WIDTH};
 use kafka_playground::text::Lang;
@@ -14,7 +14,7 @@ use std::rc::Rc;
 /// A silence takes this much of the timeline's width, whatever its length; all of them together take at most two sevenths.
 const GAP: u32 = 500;
 
-pub(super) struct Told {
+pub(super) struct Analysis {
     pub(super) incident: Rc<Incident>,
     pub(super) report: Rc<Report>,
     pub(super) events: Rc<Vec<Event>>,
@@ -24,7 +24,7 @@ pub(super) struct Told {
     /// Folded silences: from, to, and their length in milliseconds.
     pub(super) gaps: Vec<(u32, u32, i64)>,
     /// How the cluster stood after each batch.
-    standings: Rc<Vec<(usize, Standing)>>,
+    standings: Rc<Vec<(usize, ClusterHealth)>>,
     /// The report in each language.
     sections: [OnceCell<Rc<Vec<Section>>>; 2],
     timeline: RefCell<Option<(Lang, Rc<TimelineView>)>>,
@@ -32,7 +32,7 @@ pub(super) struct Told {
 
 /// For the values of components: the same log is never read twice, so it is compared by its place.
 #[derive(Clone)]
-pub(super) struct Shared(pub(super) Rc<Told>);
+pub(super) struct Shared(pub(super) Rc<Analysis>);
 
 impl PartialEq for Shared {
     fn eq(&self, other: &Shared) -> bool {
@@ -45,13 +45,13 @@ fn us(ms: i64) -> i64 {
     ms * 1_000
 }
 
-impl Told {
-    pub(super) fn new(incident: Incident) -> Told {
+impl Analysis {
+    pub(super) fn new(incident: Incident) -> Analysis {
         let report = Rc::new(Report::new(&incident));
         let events = Rc::new(events(&incident));
         let (axis, gaps) = folded(&incident, &events);
         let standings = Rc::new(standings(&incident));
-        Told {
+        Analysis {
             incident: Rc::new(incident),
             report,
             events,
@@ -65,7 +65,7 @@ impl Told {
     }
 
     /// The same with real time, or with silence folded.
-    pub(super) fn on_axis(&self, is_even: bool) -> Told {
+    pub(super) fn on_axis(&self, is_even: bool) -> Analysis {
         let (axis, gaps) = if is_even {
             let (from, to) = self.incident.times;
             (Axis::new(vec![(us(from), 0), (us(to.max(from + 1)), WIDTH)]), Vec::new())
@@ -73,7 +73,7 @@ impl Told {
             folded(&self.incident, &self.events)
         };
         let (incident, report, events) = (self.incident.clone(), self.report.clone(), self.events.clone());
-        Told {
+        Analysis {
             incident,
             report,
             events,
@@ -126,7 +126,7 @@ impl Told {
         }
     }
 
-    pub(super) fn standing(&self, after: usize) -> Standing {
+    pub(super) fn standing(&self, after: usize) -> ClusterHealth {
         let known = self.standings.partition_point(|(moments, _)| *moments <= after);
         known.checked_sub(1).and_then(|known| self.standings.get(known)).map(|(_, standing)| *standing).unwrap_or_default()
     }
@@ -155,16 +155,16 @@ fn folded(incident: &Incident, events: &[Event]) -> (Axis, Vec<(u32, u32, i64)>)
     let gap = u64::from(GAP).min(width * 2 / 7 / silences.max(1));
     let event = (width - gap * silences) / count.max(1);
     let (mut knots, mut gaps, mut x, mut last) = (vec![(us(from), 0)], Vec::new(), 0, from);
-    for told in events {
-        if told.times.0 > last {
-            gaps.push((x as u32, (x + gap) as u32, told.times.0 - last));
+    for analysis in events {
+        if analysis.times.0 > last {
+            gaps.push((x as u32, (x + gap) as u32, analysis.times.0 - last));
             x += gap;
         }
-        knots.push((us(told.times.0), x as u32));
+        knots.push((us(analysis.times.0), x as u32));
         x += event;
         // An instant has a width too; the playhead stands at its beginning.
-        knots.push((us(told.times.1) + 1, x as u32));
-        last = told.times.1;
+        knots.push((us(analysis.times.1) + 1, x as u32));
+        last = analysis.times.1;
     }
     if to > last && x < width {
         gaps.push((x as u32, WIDTH, to - last));
