@@ -52,53 +52,58 @@ fn text(browser: &Browser, element: &str) -> Result<String, String> {
 
 #[test]
 fn every_question_runs_to_its_end() -> Outcome {
-    // Why: the browser has to decide as the native check of the shelf does, and say so in the reader's language.
-    for (language, lang) in [("en-US", Lang::En), ("ko-KR", Lang::Ko)] {
-        let (browser, _site) = open(&still(language))?;
-        open_shelf(&browser)?;
-        for (number, entry) in entries()?.iter().enumerate() {
-            let (question, run) = question(&entry.folder)?;
-            let place = || format!("{} in {language}", entry.folder);
-            if number == 0 {
-                browser.click("document.querySelector('[data-folder]')")?;
-            }
-            let ask = question.words(lang).get("ask").unwrap_or_default().text();
-            browser.wait_for(&format!("return caption()?.textContent === {}", json!(ask)))?;
-            ensure(!text(&browser, "document.querySelector('header')")?.contains(entry.title(lang)), || {
-                format!("{}: the title gives the answer away", place())
-            })?;
-            let options = browser.wait_for(ASKS)?;
-            ensure(options == json!(question.options().len()), || format!("{}: {options} answers", place()))?;
-            browser.click(&format!(
-                "document.querySelectorAll('[data-question] [role=group] button')[{}]",
-                number % question.options().len()
-            ))?;
-            browser.wait_for(TOLD)?;
-            ensure(text(&browser, TITLE)? == entry.title(lang), || format!("{}: the title is missing", place()))?;
-            let expected = run.right.map(|right| question.label(lang, right).text()).unwrap_or_default();
-            let right = text(&browser, "document.querySelector('[data-right] > span:last-child')")?;
-            ensure(right == expected, || format!("{}: `{right}` proves right, natively `{expected}`", place()))?;
-            let why = question.words(lang).get("why").unwrap_or_default().text();
-            let said = text(&browser, "one('status')")?;
-            ensure(said.ends_with(&why) && said.contains(&expected), || format!("{}: the live region says `{said}`", place()))?;
-            ensure(!text(&browser, &format!("one('list', '{}')", Word::Why.of(lang)))?.is_empty(), || {
-                format!("{}: nothing says why", place())
-            })?;
-            // Every square of "Try it" comes to an end.
-            browser.wait_for("return !document.querySelector('aside [aria-busy=true]')")?;
-            let next = [Word::NextQuestion, Word::BackToMyRun].map(|word| word.of(lang));
-            browser.click(&format!("one('button', '{}') ?? one('button', '{}')", next[0], next[1]))?;
+    // Why: the browser has to decide as the native check of the shelf does.
+    answer_all("en-US", Lang::En)
+}
+
+#[test]
+fn every_question_runs_to_its_end_in_korean() -> Outcome {
+    // Why: it has to say so in the reader's language.
+    answer_all("ko-KR", Lang::Ko)
+}
+
+fn answer_all(language: &'static str, lang: Lang) -> Outcome {
+    let (browser, _site) = open(&still(language))?;
+    open_shelf(&browser)?;
+    for (number, entry) in entries()?.iter().enumerate() {
+        let (question, run) = question(&entry.folder)?;
+        let place = || format!("{} in {language}", entry.folder);
+        if number == 0 {
+            browser.click("document.querySelector('[data-folder]')")?;
         }
-        // The last button leads back to the run before.
-        browser.wait_for("return !document.querySelector('[data-question]') && !!playground.state().consumers.c3")?;
-        ensure(
-            text(&browser, &format!("one('button', '{}')", Word::Questions.of(lang)))?.ends_with(&format!(" {0}/{0}", entries()?.len())),
-            || "every question counts as answered".into(),
-        )?;
-        let said = browser.console()?;
-        ensure(said.is_empty(), || format!("the console says {said:#?}"))?;
+        let ask = question.words(lang).get("ask").unwrap_or_default().text();
+        browser.wait_for(&format!("return caption()?.textContent === {}", json!(ask)))?;
+        ensure(!text(&browser, "document.querySelector('header')")?.contains(entry.title(lang)), || {
+            format!("{}: the title gives the answer away", place())
+        })?;
+        let options = browser.wait_for(ASKS)?;
+        ensure(options == json!(question.options().len()), || format!("{}: {options} answers", place()))?;
+        browser
+            .click(&format!("document.querySelectorAll('[data-question] [role=group] button')[{}]", number % question.options().len()))?;
+        browser.wait_for(TOLD)?;
+        ensure(text(&browser, TITLE)? == entry.title(lang), || format!("{}: the title is missing", place()))?;
+        let expected = run.right.map(|right| question.label(lang, right).text()).unwrap_or_default();
+        let right = text(&browser, "document.querySelector('[data-right] > span:last-child')")?;
+        ensure(right == expected, || format!("{}: `{right}` proves right, natively `{expected}`", place()))?;
+        let why = question.words(lang).get("why").unwrap_or_default().text();
+        let said = text(&browser, "one('status')")?;
+        ensure(said.ends_with(&why) && said.contains(&expected), || format!("{}: the live region says `{said}`", place()))?;
+        ensure(!text(&browser, &format!("one('list', '{}')", Word::Why.of(lang)))?.is_empty(), || {
+            format!("{}: nothing says why", place())
+        })?;
+        // Every square of "Try it" comes to an end.
+        browser.wait_for("return !document.querySelector('aside [aria-busy=true]')")?;
+        let next = [Word::NextQuestion, Word::BackToMyRun].map(|word| word.of(lang));
+        browser.click(&format!("one('button', '{}') ?? one('button', '{}')", next[0], next[1]))?;
     }
-    Ok(())
+    // The last button leads back to the run before.
+    browser.wait_for("return !document.querySelector('[data-question]') && !!playground.state().consumers.c3")?;
+    ensure(
+        text(&browser, &format!("one('button', '{}')", Word::Questions.of(lang)))?.ends_with(&format!(" {0}/{0}", entries()?.len())),
+        || "every question counts as answered".into(),
+    )?;
+    let said = browser.console()?;
+    ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
 /// The first question as a screen reader tells it: what it says by itself, and the names of what can be reached. Times are left out.
