@@ -176,6 +176,16 @@ fn records_of_overlapping_commands_differ_in_their_order_alone() {
 }
 
 #[test]
+fn a_twin_with_zookeeper_gets_the_first_commands_in_time() {
+    // Why: it got those of the first six seconds all at once, so the old version seemed to acknowledge less, and to lose nothing.
+    let lab = lived(&format!("{LOST}wait 20s\n"));
+    for profile in ["profile=3.9-zk", "profile=2.3-zk"] {
+        let outcomes = twin(&lab, profile).compare(&lab).outcomes;
+        assert_eq!(outcomes.map(|outcome| (outcome.acknowledged, outcome.lost)), [(2, 1); 2], "{profile}");
+    }
+}
+
+#[test]
 fn the_set_up_of_a_twin_is_nobodys_act() {
     // Why: whoever keeps the twin finds only their own acts on its timeline, and Undo stops where it did before.
     let lab = lived(LOST);

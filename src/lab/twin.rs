@@ -101,7 +101,7 @@ impl Twin {
             if self.stopped.is_some() {
                 break;
             }
-            self.awaited = self.awaited.filter(|id| self.lab.take_answer(*id).is_none());
+            self.awaited = self.awaited.filter(|id| self.lab.take_answer(*id).is_none() && !self.has_just_started());
             let next = run.commands().get(self.given).filter(|_| self.given < run.applied() && self.awaited.is_none());
             match next {
                 Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.give(recorded, run.opening()),
@@ -119,6 +119,14 @@ impl Twin {
             }
         }
         is_changed
+    }
+
+    /// Whether the brokers of a new ZooKeeper cluster know each other. `cluster` answers seconds later, and the run's commands would pile up.
+    fn has_just_started(&self) -> bool {
+        let world = self.lab.world();
+        self.given == 1
+            && world.zookeeper.is_some()
+            && world.brokers.values().all(|broker| broker.image.brokers.len() == world.brokers.len())
     }
 
     /// Whether the commands given so far are still those of the run.
