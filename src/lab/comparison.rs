@@ -127,6 +127,8 @@ pub struct Comparison {
     pub outcomes: [Outcome; 2],
     /// The first one first. Of what happens to records, only the first of each sort is here: the others follow from it.
     pub differences: Vec<Difference>,
+    /// The change has only just taken effect. What came of it is no difference yet, because the other run may still do the same.
+    pub is_change_recent: bool,
 }
 
 /// Why two recordings can't be compared: each has topics, but none that the other has.
@@ -149,7 +151,16 @@ impl Comparison {
 
     /// Compares what was heard of two runs. The commands with these numbers are what was changed, and no difference themselves.
     pub fn new(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Comparison {
-        Comparison { outcomes: runs.map(|run| run.outcome), differences: differences(runs, changed) }
+        let is_recent = |side: usize| {
+            runs[side].occurrences.values().flatten().any(|Occurrence { entry, .. }| {
+                entry.at > runs[side].until - LATE && matches!(entry.origin, Origin::Command(id) if changed[side].contains(&id))
+            })
+        };
+        Comparison {
+            is_change_recent: is_recent(0) || is_recent(1),
+            outcomes: runs.map(|run| run.outcome),
+            differences: differences(runs, changed),
+        }
     }
 }
 

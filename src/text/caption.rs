@@ -403,8 +403,8 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 _ => ("%0 acknowledged records are lost, among them %1.", "ack를 받은 레코드 %0개가 유실됐습니다(%1 등)."),
             };
             told(
-                [en, "The leader's log doesn't have it. The counter at the top opens the list."],
-                [ko, "리더의 로그에 없습니다. 위쪽 숫자를 누르면 어떤 레코드인지 볼 수 있습니다."],
+                [en, "The leader's log doesn't have it."],
+                [ko, "리더의 로그에 없습니다."],
                 &[Text(count), Code(&record(partition, position.offset))],
             )
         }

@@ -83,11 +83,16 @@ pub fn too_late(lang: Lang, world: &World, late: &TooLate) -> (Rich, Rich) {
     let because = match acknowledged {
         Some(client) => say(
             lang,
-            "So it ignored the record, though %0 has an ack for it.",
-            "그래서 %0|이 ack를 받은 레코드인데도 무시했습니다.",
+            "A leader copies from nobody, so it ignored the record. %0 has an ack for it all the same.",
+            "리더는 다른 브로커에서 복제하지 않으므로 무시했습니다. 그런데도 %0|은 ack를 받았습니다.",
             &[Arg::Name(&world.name(*client))],
         ),
-        None => say(lang, "So it ignored the record.", "그래서 이 레코드를 무시했습니다.", &[]),
+        None => say(
+            lang,
+            "A leader copies from nobody, so it ignored the record.",
+            "리더는 다른 브로커에서 복제하지 않으므로 무시했습니다.",
+            &[],
+        ),
     };
     (headline, because)
 }

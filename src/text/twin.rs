@@ -35,7 +35,7 @@ pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
         differs: differ(of(a), of(b)),
     };
     [
-        count("acknowledged", "ack를 받음", |outcome| outcome.acknowledged),
+        count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged),
         count("lost after ack", "ack 후 유실", |outcome| outcome.lost),
         count("stored twice", "중복 저장", |outcome| outcome.stored_twice),
         count("work done twice", "중복 처리", |outcome| outcome.read_twice),
@@ -55,12 +55,12 @@ pub fn outcome(lang: Lang, outcome: &Outcome) -> String {
 /// What a change would have made of the run, in a few words.
 pub fn result(lang: Lang, comparison: &Comparison) -> String {
     let [a, b] = &comparison.outcomes;
-    if comparison.differences.is_empty() && a.is_like(b) {
+    if comparison.differences.is_empty() && a.is_like(b) && !comparison.is_change_recent {
         return lang.pick("no difference so far", "아직 차이 없음").to_owned();
     }
     let figures = figures(lang, [a, b]).into_iter().filter(|figure| figure.differs);
     let changed: Vec<String> = figures.map(|Figure { label, values: [_, b], .. }| format!("{label} {b}")).collect();
-    if changed.is_empty() { lang.pick("the same outcome", "결과는 같음").to_owned() } else { changed.join(", ") }
+    if changed.is_empty() { lang.pick("the same outcome so far", "아직 결과는 같음").to_owned() } else { changed.join(", ") }
 }
 
 /// Changes of one sort that come to the same.
@@ -69,7 +69,7 @@ pub struct Alike {
     pub sort: Sort,
     /// The first of them.
     pub change: Change,
-    /// All of them, as they are typed.
+    /// All of them.
     pub label: String,
     /// `None` while the first is being tried.
     pub result: Option<String>,
@@ -85,10 +85,19 @@ pub fn alternatives(lang: Lang, rows: &[Row]) -> Vec<Alike> {
         });
         match all.last_mut().filter(|last| last.sort == *sort && last.result == result && matches!(sort, Sort::Version | Sort::Chance)) {
             Some(last) => last.label += &format!(", {change}"),
-            None => all.push(Alike { sort: *sort, change: change.clone(), label: change.to_string(), result }),
+            None => all.push(Alike { sort: *sort, change: change.clone(), label: label(lang, change), result }),
         }
     }
     all
+}
+
+/// A change in the list. In English it reads as it is typed.
+fn label(lang: Lang, change: &Change) -> String {
+    match (lang, change) {
+        (Lang::Ko, Change::Without(command)) => format!("{command} 없이"),
+        (Lang::Ko, Change::Instead { of, command }) => format!("{of} 대신 {command}"),
+        _ => change.to_string(),
+    }
 }
 
 /// What only one of two runs has, and the reason.
@@ -235,7 +244,7 @@ pub fn twin_name(lang: Lang, change: &str) -> Rich {
 
 /// How many of the differences lie behind the playhead.
 pub fn differences_passed(lang: Lang, passed: usize, count: usize) -> String {
-    say(lang, "%0 of %1 differences", "차이 %1개 중 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
+    say(lang, "%0 of %1 differences up to here", "차이 %1개 중 여기까지 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
 }
 
 /// A whole comparison as lines of text: the figures of both runs, the first difference with its reason, and so many that came after it.

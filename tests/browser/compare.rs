@@ -81,6 +81,20 @@ fn the_record_that_acks_all_would_have_kept() -> Outcome {
 }
 
 #[test]
+fn a_list_in_the_past_says_that_it_is_not_the_whole_run() -> Outcome {
+    // Why: a step of "Why?" rewinds to before the loss. There, acks=all seemed to change nothing.
+    let (browser, _site) = open_paused()?;
+    open_file(&browser, "lost", LOST)?;
+    browser.js("playground.pause()")?;
+    browser.click("one('button', '1 lost after ack')")?;
+    browser.click("one('button', 'See it with other settings')")?;
+    browser.js("playground.seek(3_000_000)")?;
+    browser.wait_for("return !!one('button', 'Count the whole run')")?;
+    browser.click("one('button', 'Count the whole run')")?;
+    browser.wait_for("return one('button', 'acks=all', section('Change one thing'))?.textContent.includes('lost after ack 0')").map(|_| ())
+}
+
+#[test]
 fn the_run_that_was_clicked_answers() -> Outcome {
     // Why: this run has lost the record that its twin kept. Whoever clicks it there was told that no broker has it.
     let (browser, _site) = open_paused()?;

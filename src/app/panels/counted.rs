@@ -71,6 +71,9 @@ pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: 
                     <li class="dim num">{ format!("+ {}", count - ROOM) }</li>
                 }
             </ul>
+            if counter == Counter::LostAfterAck && count > 0 {
+                { super::alternatives::entry(ui) }
+            }
         </section>
     }
 }

@@ -23,7 +23,8 @@ pub(crate) fn menu(ui: &Ui, settings: &Settings, main: MainView, health: Health)
             { item("plus", Word::Add, Act::Open(RailPage::Add)) }
             { item("help", Word::Questions, Act::Open(RailPage::Questions)) }
             { item("fork", Word::WhatIf, Act::Open(RailPage::WhatIf)) }
-            { item("compare", Word::ChangeOneThing, Act::Open(RailPage::Alternatives)) }
+            { item("shield", Word::CanItLose, Act::Open(RailPage::Search)) }
+            { item("compare", Word::Compare, Act::Open(RailPage::Alternatives)) }
             { item("enter", Word::WhichPartition, Act::Go(MainView::Keys)) }
             { item("copy", Word::InOut, Act::Go(MainView::InOut)) }
             { item("open", Word::YourIncident, Act::Go(MainView::Incident)) }

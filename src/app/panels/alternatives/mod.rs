@@ -12,6 +12,7 @@ use comparison::Comparison;
 use kafka_playground::lab::alternatives::Alternatives;
 use kafka_playground::text::twin::alternatives;
 use std::rc::Rc;
+pub(super) use view::entry;
 use view::{AlternativesView, Panel};
 use yew::{Html, html};
 
@@ -56,6 +57,7 @@ impl AlternativesState {
             outcome: *all.outcome(),
             rows: alternatives(screen.ui.lang, &all.rows),
             is_old: all.run().now() != screen.run.session.borrow().player.lab.now(),
+            is_in_past: screen.run.session.borrow().player.lab.is_in_past(),
         };
         set_if_changed(&mut self.view, view);
     }

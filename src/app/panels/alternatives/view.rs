@@ -1,6 +1,6 @@
 //! The panel "Change one thing": how the run went, and what each change would have made of it. A row opens as a run of its own.
 
-use crate::app::act::Act;
+use crate::app::act::{Act, RailPage, Time};
 use crate::app::ui::{Ui, ViewProps, aria};
 use kafka_playground::lab::alternatives::Sort;
 use kafka_playground::lab::comparison::Outcome;
@@ -16,6 +16,17 @@ pub(crate) struct AlternativesView {
     pub(crate) rows: Vec<Alike>,
     /// Time has gone on since.
     pub(crate) is_old: bool,
+    /// The run has more than what was repeated.
+    pub(crate) is_in_past: bool,
+}
+
+/// What leads here from a lost record.
+pub(crate) fn entry(ui: &Ui) -> Html {
+    html! {
+        <button type="button" class="button alternatives-entry" onclick={ui.act(Act::Open(RailPage::Alternatives))}>
+            { ui.say(Word::CompareOtherSettings) }
+        </button>
+    }
 }
 
 #[function_component]
@@ -25,6 +36,12 @@ pub(crate) fn Panel(ViewProps { ui, view }: &ViewProps<AlternativesView>) -> Htm
         <section class="panel alternatives">
             { ui.title(Word::ChangeOneThing, html! { <span class="kicker">{ &view.at }</span> }) }
             <p>{ ui.say(Word::ChangeOneThingLead) }</p>
+            if view.is_in_past {
+                <p class="note">
+                    { ui.say(Word::ComparedUpToHere) }{ " " }
+                    <button type="button" class="link-button" onclick={ui.act(Act::Time(Time::Last))}>{ ui.say(Word::CompareWholeRun) }</button>
+                </p>
+            }
             <p class="alternatives-own"><b>{ ui.say(Word::ThisRun) }</b>{ ": " }{ outcome(ui.lang, &view.outcome) }</p>
             <div class={view.is_old.then_some("is-old")} aria-busy={aria(view.rows.iter().any(|row| row.result.is_none()))}>
                 { for groups.map(|rows| group(ui, rows)) }
