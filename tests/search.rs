@@ -9,6 +9,8 @@ use kafka_playground::search::remedy::remedies;
 use kafka_playground::search::report::{Question, Report, Share};
 use kafka_playground::search::{Search, SearchError};
 use kafka_playground::sim::{MILLISECOND, SECOND};
+use kafka_playground::text::Lang;
+use kafka_playground::text::search::outcome_of;
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
@@ -208,12 +210,15 @@ fn a_consumer_that_crashes_comes_back_and_does_its_work_twice() {
 #[test]
 fn a_report_names_who_did_not_fail_and_where_nobody_wrote() {
     // Why: "no loss found" in one topic says nothing of the next, which may have a single replica.
-    let scenario =
-        format!("cluster brokers=2 {SOON}\ntopic a replicas=1,2 min.insync.replicas=2\ntopic b replicas=2\nproducer p\nwait 2s\n");
+    let scenario = format!(
+        "cluster brokers=2 {SOON}\ntopic a replicas=1,2 min.insync.replicas=2\ntopic b replicas=2\nproducer p\nproduce p a value=x\nwait 2s\n"
+    );
     let usual = question(&scenario, &[Kind::LoseDisk], 1);
     let report = search(usual.clone());
     assert_eq!((report.found, report.other_topics), (None, vec!["b".to_owned()]));
     assert_eq!(report.other_roles, [Role::Controllers, Role::Clients]);
+    // A producer that has not written yet may be meant for any of them.
+    assert_eq!(found(Question { scenario: scenario.replace("produce p a value=x\n", ""), ..usual.clone() }).len(), 1);
     let other = Question { topic: Some("b".into()), ..usual };
     assert_eq!(found(other.clone()).len(), 1);
     assert_eq!(found(Question { spared: vec!["broker-2".into()], ..other }), []);
@@ -310,6 +315,18 @@ fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
         let player = Player::open(&run.scenario).expect("a scenario");
         assert_eq!(player.lab.world().ledger.lost().count() > 0, is_broken, "{}", run.scenario);
     }
+}
+
+#[test]
+fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
+    // Why: one fault is enough with acks=1. acks=all then held, and somebody nearly went away without hearing of unclean elections.
+    let scenario = format!(
+        "cluster brokers=2 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n"
+    );
+    let mut inquiry = Inquiry::new(Task::Search(question(&scenario, &[Kind::Stop, Kind::Kill], 2))).expect("a question");
+    let Some(News::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
+    let all = tried.iter().find(|tried| tried.setting == "acks=all").expect("acks=all");
+    assert_eq!(outcome_of(Lang::En, all), "helps, but still breaks with 2 faults");
 }
 
 #[test]

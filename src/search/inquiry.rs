@@ -9,6 +9,7 @@ use super::schedule::Found;
 use super::{Search, SearchError};
 use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
 
 /// How long it works before it tells how far it is.
 const PORTION: Micros = 200 * MILLISECOND;
@@ -55,12 +56,18 @@ pub struct Price {
 }
 
 /// A setting that might have saved the records.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tried {
     /// Such as `acks=all`.
     pub setting: String,
     /// In how many cases it was tried, and whether it kept the promise in all of them; `None` as long as that is open.
     pub outcome: Option<(u64, bool)>,
+    /// How many faults these cases had.
+    pub faults: usize,
+    /// Whether it kept the promise with as few faults as break it otherwise.
+    pub has_held: bool,
+    /// Whether more faults are still being tried.
+    pub goes_on: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -112,7 +119,7 @@ impl Inquiry {
             Task::Resume(report) => (Stage::Search, Search::resume(*report)?),
             Task::Odds { scenario, plan, runs } => return Ok(Inquiry::Odds(Box::new(Counting::new(&scenario, &plan, runs)?))),
         };
-        let faults = Faults { stage, search, remedies: Vec::new(), tried: Vec::new(), again: None, is_random: false, wanted: None };
+        let faults = Faults { stage, search, remedies: VecDeque::new(), tried: Vec::new(), again: None, is_random: false, wanted: None };
         Ok(Inquiry::Faults(Box::new(faults)))
     }
 
@@ -146,10 +153,10 @@ enum Stage {
 pub struct Faults {
     stage: Stage,
     search: Search,
-    /// Still to be tried, the next one last.
-    remedies: Vec<Remedy>,
+    /// Still to be tried, each with up to so many faults.
+    remedies: VecDeque<(Remedy, usize)>,
     tried: Vec<Tried>,
-    /// The same search with the setting that is being tried.
+    /// The same search with the first of these settings.
     again: Option<Search>,
     /// Whether a random run was found.
     is_random: bool,
@@ -206,48 +213,51 @@ impl Faults {
         if let Some(found) = &self.search.report().found {
             self.stage = Stage::Remedies;
             self.is_random = self.search.level().tally.broken == 0;
-            self.remedies = remedies(if self.is_random { &found.scenario } else { &self.search.report().question.scenario });
-            self.tried = self.remedies.iter().map(|remedy| Tried { setting: remedy.setting.clone(), outcome: None }).collect();
-            self.remedies.reverse();
+            let all = remedies(if self.is_random { &found.scenario } else { &self.search.report().question.scenario });
+            let faults = if self.is_random { found.steps.len() } else { self.search.level().faults };
+            self.tried = all.iter().map(|remedy| Tried { setting: remedy.setting.clone(), ..Tried::default() }).collect();
+            self.remedies = all.into_iter().map(|remedy| (remedy, faults)).collect();
         }
     }
 
     /// Goes on with a remedy until that is known to help or not. False once all were tried.
     fn try_remedy(&mut self) -> bool {
-        let Some(again) = &mut self.again else {
-            let Some(remedy) = self.remedies.pop() else {
-                self.stage = Stage::Done;
-                return false;
-            };
-            if self.is_random {
-                match self.search.keeps_promise(&remedy.scenario) {
-                    Some(is_kept) => self.settle((1, is_kept)),
-                    None => self.tried.retain(|tried| tried.setting != remedy.setting),
-                }
-                return true;
-            }
-            let question = &self.search.report().question;
-            let question = Question { scenario: remedy.scenario, faults: self.search.level().faults, random: 0, ..question.clone() };
-            self.again = Search::new(question, Share::ALL).ok();
-            if self.again.is_none() {
-                // The run isn't possible with it: fewer replicas than it asks for, for example.
-                self.tried.retain(|tried| tried.setting != remedy.setting);
-            }
-            return true;
+        let Some((remedy, faults)) = self.remedies.front() else {
+            self.stage = Stage::Done;
+            return false;
         };
-        let goes_on = again.advance(STEPS);
-        let Level { tally, .. } = again.level();
-        if tally.broken > 0 || !goes_on {
-            let outcome = (tally.tried(), tally.broken == 0);
-            self.settle(outcome);
-            self.again = None;
+        if self.is_random {
+            self.settle(self.search.keeps_promise(&remedy.scenario).map(|is_kept| (1, is_kept)));
+        } else if let Some(again) = &mut self.again {
+            let goes_on = again.advance(STEPS);
+            let Level { tally, .. } = again.level();
+            if tally.broken > 0 || !goes_on {
+                self.settle(Some((tally.tried(), tally.broken == 0)));
+            }
+        } else {
+            let question =
+                Question { scenario: remedy.scenario.clone(), faults: *faults, random: 0, ..self.search.report().question.clone() };
+            match Search::new(question, Share::ALL) {
+                Ok(again) => self.again = Some(again),
+                Err(_) => self.settle(None),
+            }
         }
         true
     }
 
-    /// The setting that was being tried has this outcome.
-    fn settle(&mut self, outcome: (u64, bool)) {
-        let open = self.tried.iter_mut().find(|tried| tried.outcome.is_none());
-        open.into_iter().for_each(|tried| tried.outcome = Some(outcome));
+    /// The first setting has this outcome; none if the run isn't possible with it. One that holds is tried again with a fault more, up to as
+    /// many as the question has: otherwise it would pass for more than it is.
+    fn settle(&mut self, outcome: Option<(u64, bool)>) {
+        self.again = None;
+        let Some((remedy, faults)) = self.remedies.pop_front() else { return };
+        self.tried.retain(|tried| outcome.is_some() || tried.setting != remedy.setting);
+        let Some(tried) = self.tried.iter_mut().find(|tried| tried.setting == remedy.setting) else { return };
+        let is_kept = outcome.is_some_and(|(_, is_kept)| is_kept);
+        (tried.outcome, tried.faults) = (outcome, faults);
+        tried.has_held |= is_kept;
+        tried.goes_on = is_kept && !self.is_random && faults < self.search.report().question.faults;
+        if tried.goes_on {
+            self.remedies.push_back((remedy, faults + 1));
+        }
     }
 }

@@ -48,10 +48,11 @@ impl Plan {
             Event::RackOutage(rack) => Routine::rack_outage(world, rack, OUTAGE).then([Command::Wait { duration: OUTAGE }].into()),
         };
         let senders = self.rate.into_iter().flat_map(|count| senders(world, None).into_iter().map(move |sender| (count, sender)));
-        let sends = senders.map(|(count, (producer, partition))| {
+        let sends = senders.filter_map(|(count, (producer, partitions))| {
+            let partition = partitions.into_iter().next()?;
             let key = key_for(world, &partition.topic, "a,b,c,d");
             let send = Send { topic: partition.topic, partition: None, key, value: None, count: None };
-            Command::Rate { producer, rate: Rate { count, per: SECOND }, send }
+            Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
         });
         sends.collect::<Routine>().then(event)
     }

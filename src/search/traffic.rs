@@ -10,8 +10,10 @@ use std::rc::Rc;
 
 /// How far apart the two records are that a producer sends meanwhile: far enough for two batches, close enough for both to be in flight.
 const APART: Micros = 10 * MILLISECOND;
+/// To so many topics a producer writes at most. Each brings more instants to try.
+const MOST_TOPICS: usize = 3;
 
-/// Two records by each sender.
+/// Two records by each sender to each of its partitions.
 pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
     let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
         let key = key_for(world, &topic, "a");
@@ -19,9 +21,10 @@ pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
             let send = Send { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
             Command::Send { producer: producer.clone(), send }
         };
-        [send("a"), Command::After { delay: APART, command: Rc::new(send("b")) }]
+        [send("record-1"), Command::After { delay: APART, command: Rc::new(send("record-2")) }]
     };
-    senders(world, topic).into_iter().flat_map(sends).collect()
+    let each = senders(world, topic).into_iter().flat_map(|(producer, partitions)| std::iter::repeat(producer).zip(partitions));
+    each.flat_map(sends).collect()
 }
 
 /// The key that a record needs there: a compacted topic refuses those without one.
@@ -29,17 +32,17 @@ pub(super) fn key_for(world: &World, topic: &Rc<str>, key: &str) -> Option<Rc<st
     world.is_compacted(topic).then(|| key.into())
 }
 
-/// Those who write while faults strike: of the producers that run, the first with each `acks`, because others lose what these lose. Unless a topic
-/// is chosen, each goes on where it has sent its latest record, or begins with the first topic.
-pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, TopicPartition)> {
+/// Who writes where while faults strike: of the producers that run, the first with each `acks`, because others lose what these lose. Unless a
+/// topic is chosen, each goes on where it has sent its latest record. One that has sent nothing writes to the most fragile topics.
+pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
     let mut known = BTreeSet::new();
     let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
-    let first = || weakest(world, topics(world).next()?);
     let sends = |(node, producer): (&NodeId, &ProducerNode)| {
+        let chosen = topic.and_then(|topic| weakest(world, topic)).map(|(_, partition)| partition);
         let latest = world.ledger.sends(*node).next_back().map(|sent| sent.partition.clone());
-        topic.and_then(|topic| weakest(world, topic)).or(latest).or_else(first).map(|partition| (producer.name.clone(), partition))
+        (producer.name.clone(), chosen.or(latest).map_or_else(|| most_fragile(world), |partition| vec![partition]))
     };
-    running.filter_map(sends).collect()
+    running.map(sends).filter(|(_, partitions)| !partitions.is_empty()).collect()
 }
 
 /// Whether faults can lose something: there are acknowledged records, or somebody will write.
@@ -54,11 +57,17 @@ pub fn topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
     world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
 }
 
-/// The partition of a topic with the fewest replicas in sync, of those that have a leader.
-fn weakest(world: &World, topic: &str) -> Option<TopicPartition> {
+/// How many replicas are in sync, and the partition of a topic that has the fewest. Those without a leader take no records, and come last.
+fn weakest(world: &World, topic: &str) -> Option<(usize, TopicPartition)> {
     let (topic, of) = world.metadata()?.topics.iter().find(|(name, _)| ***name == *topic)?;
-    let (index, _) = (0..).zip(&of.partitions).min_by_key(|(_, partition)| (partition.leader == NO_LEADER, partition.isr.len()))?;
-    Some(TopicPartition::new(topic, index))
+    let in_sync = of.partitions.iter().map(|partition| if partition.leader == NO_LEADER { usize::MAX } else { partition.isr.len() });
+    in_sync.zip(0..).min().map(|(in_sync, index)| (in_sync, TopicPartition::new(topic, index)))
+}
+
+/// One partition each of the topics with the fewest replicas in sync.
+fn most_fragile(world: &World) -> Vec<TopicPartition> {
+    let all: BTreeSet<_> = topics(world).filter_map(|topic| weakest(world, topic)).collect();
+    all.into_iter().take(MOST_TOPICS).map(|(_, partition)| partition).collect()
 }
 
 /// The topics that none of these commands writes to, and no steady stream.

@@ -39,7 +39,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
             (who.as_str().into(), said.and(say(", %0 later", " (%0 뒤)", &[Text(&span(lang, *delay))])))
         }
         Command::Start { node: NodeName::Node(id), .. } => (world.name(NodeId(*id)), say("starts again", "다시 시작", &[])),
-        Command::Stop { node: NodeName::Node(id) } => (world.name(NodeId(*id)), say("shuts down cleanly", "정상 종료", &[])),
+        Command::Stop { node: NodeName::Node(id) } => (world.name(NodeId(*id)), say("begins a clean shutdown", "정상 종료 시작", &[])),
         Command::Elect { election: ElectionType::Preferred, partition } => {
             (partition.to_string().into(), say("goes back to its preferred leader", "선호 리더로 되돌림", &[]))
         }

@@ -7,6 +7,7 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::review::Review;
 use crate::search::SearchError;
 use crate::search::fault::{Kind, Role};
+use crate::search::inquiry::Tried;
 use crate::search::report::{Level, Square, Tally};
 use crate::search::schedule::Step;
 use crate::sim::Micros;
@@ -52,9 +53,9 @@ pub fn writes_to_more(lang: Lang, count: usize) -> String {
 }
 
 /// What a producer does while faults strike.
-pub fn sends_meanwhile(lang: Lang, producer: &str, partition: &TopicPartition) -> Rich {
-    let args = [Arg::Name(&producer), Arg::Code(partition)];
-    say(lang, "Meanwhile, %0 sends two records to %1.", "그동안 %0|이 %1에 레코드 두 개를 보냅니다.", &args)
+pub fn sends_meanwhile(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
+    let args = [Arg::Name(&producer), Arg::Code(&list(partitions))];
+    say(lang, "Meanwhile, %0 sends two records to %1.", "그동안 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
 }
 
 /// A number as people read it: `43,219`.
@@ -198,15 +199,22 @@ pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
     }
 }
 
-/// What came of the same search with one setting changed: in how many cases, and whether it held in all.
-pub fn outcome_of(lang: Lang, outcome: Option<(u64, bool)>) -> String {
-    let Some((tried, is_kept)) = outcome else { return Word::Running.of(lang).to_owned() };
-    let tried = cases(lang, tried);
-    if is_kept {
-        say(lang, "holds in %0", "%0에서 지켜짐", &[Arg::Text(&tried)]).text()
-    } else {
-        lang.pick("still breaks", "그래도 깨짐").to_owned()
-    }
+/// What came of the same search with one setting changed.
+pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
+    let Some((count, is_kept)) = tried.outcome else { return Word::Running.of(lang).to_owned() };
+    let (en, ko) = match (is_kept, tried.goes_on) {
+        (true, true) => ("holds with %1 (%0); still trying more", "%1에서는 지켜짐(%0). 더 많은 장애를 시험하는 중"),
+        (true, false) => ("holds with %1 (%0)", "%1에서 지켜짐(%0)"),
+        (false, _) if tried.has_held => ("helps, but still breaks with %1", "도움은 되지만 %1이면 깨짐"),
+        (false, _) => ("still breaks", "그래도 깨짐"),
+    };
+    say(lang, en, ko, &[Arg::Text(&cases(lang, count)), Arg::Text(&faults(lang, tried.faults).to_lowercase())]).text()
+}
+
+/// That the verdict says nothing of writes to these topics.
+pub fn nobody_wrote(lang: Lang, topics: &[String]) -> Rich {
+    let names = list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
+    say(lang, "Nobody wrote to %0.", "%0에는 아무도 쓰지 않았습니다.", &[Arg::Code(&names)])
 }
 
 /// The accessible name of a square: a fault at an instant, and what came of it.

@@ -30,7 +30,7 @@ pub(super) struct FormView {
     pub(super) lacks: Option<(Word, Word)>,
     pub(super) nodes: Vec<Ring>,
     topics: Vec<Rc<str>>,
-    senders: Vec<(Rc<str>, TopicPartition)>,
+    senders: Vec<(Rc<str>, Vec<TopicPartition>)>,
 }
 
 impl FormView {
@@ -146,8 +146,8 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
                 <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Add))}>{ ui.say(*add) }{ "…" }</button>
             }
             <button class="button is-primary" disabled={lacks.is_some()}>{ ui.say(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
-            for (producer, partition) in senders {
-                <p class="dim">{ rich(&sends_meanwhile(ui.lang, producer, partition)) }</p>
+            for (producer, partitions) in senders {
+                <p class="dim">{ rich(&sends_meanwhile(ui.lang, producer, partitions)) }</p>
             }
         </form>
     }

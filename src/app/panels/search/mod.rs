@@ -210,14 +210,14 @@ impl SearchState {
             // What it would take depends on the run and its instant. While time runs, the first answer is good enough.
             None if is_open => {
                 if screen.run.has_moved && self.worker.is_none() {
-                    self.price = None;
+                    self.forget_run();
                 }
                 if self.price.is_none() && self.worker.is_none() && self.refused.is_none() {
                     let question = self.question(&screen.run.session.borrow().player.lab.scenario_so_far());
                     self.start(&Task::Price(question), screen);
                 }
             }
-            None => (self.worker, self.price) = (None, None),
+            None => self.forget_run(),
         }
         let (lang, run) = (screen.ui.lang, &mut screen.run);
         let mut form = FormView::default();
@@ -232,6 +232,12 @@ impl SearchState {
         }
         let view = SearchView { asked: self.asked.clone(), form, answer: self.search.as_ref().map(Begun::answer) };
         set_if_changed(&mut self.view, view);
+    }
+
+    /// Forgets what depends on the run: the price, and a refusal that is not about the promise.
+    fn forget_run(&mut self) {
+        (self.worker, self.price) = (None, None);
+        self.refused.take_if(|_| promise(&self.asked.promise()).is_ok());
     }
 
     /// The rail's page.

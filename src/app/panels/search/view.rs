@@ -11,8 +11,8 @@ use kafka_playground::search::inquiry::Tried;
 use kafka_playground::search::report::{Level, Report};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
-    at_random, breaks_already, faults, faults_of, instants, kind, left, level, nothing_found, outcome_of, rests_on, role, since,
-    tried_faults, up_to, writes_to, writes_to_more,
+    at_random, breaks_already, faults, faults_of, instants, kind, left, level, nobody_wrote, nothing_found, outcome_of, rests_on, role,
+    since, tried_faults, up_to, writes_to, writes_to_more,
 };
 use kafka_playground::text::{Word, clock, list};
 use kafka_playground::world::command::Promise;
@@ -96,6 +96,9 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
                     <p>{ rich(&found.proof) }</p>
                 } else if *is_done {
                     <p>{ rests_on(ui.lang, tried) }</p>
+                    if let Some(report) = report.filter(|report| !report.other_topics.is_empty()) {
+                        <p>{ rich(&nobody_wrote(ui.lang, &report.other_topics)) }</p>
+                    }
                 } else {
                     <p>{ rich(&since(ui.lang, promise, at)) }</p>
                 }
@@ -118,7 +121,7 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
                 { covered(ui, asked, report, *goes_on) }
             }
             if let Some(report) = report.filter(|report| has_grid(report)) {
-                <h3>{ ui.say(Word::EveryFault) }</h3>
+                <h3>{ ui.say(if found.is_some() { Word::FaultsThatBreak } else { Word::EveryFault }) }</h3>
                 { grid(ui, promise, report) }
                 <p class="search-key dim">
                     <i data-outcome="broken" />{ ui.say(Word::Breaks) }<i data-outcome="kept" />{ ui.say(Word::Holds) }
@@ -165,13 +168,16 @@ fn remedies(ui: &Ui, tried: &[Tried]) -> Html {
     if tried.is_empty() {
         return Html::default();
     }
-    let row = |Tried { setting, outcome }: &Tried| {
+    let row = |tried @ Tried { setting, outcome, .. }: &Tried| {
         let helps = outcome.map(|(_, is_kept)| is_kept);
         html! {
             <li data-helps={helps.map(|helps| helps.to_string())}>
                 { helps.map(|helps| icon(if helps { "check" } else { "x" })) }
                 <code>{ setting }</code>
-                <span class="dim">{ outcome_of(ui.lang, *outcome) }</span>
+                <span class="dim">{ outcome_of(ui.lang, tried) }</span>
+                if helps == Some(true) && setting.starts_with("min.insync.replicas=") {
+                    <span class="dim">{ ui.say(Word::PriceOfMinIsr) }</span>
+                }
                 <button type="button" class="link-button" onclick={ui.act(Act::Search(Search::Compare(setting.as_str().into())))}>
                     { ui.say(Word::CompareWith) }<span class="visually-hidden">{ " " }{ setting }</span>
                 </button>

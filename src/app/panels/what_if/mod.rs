@@ -10,6 +10,7 @@ use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::lab::player::{Player, REAL_TIME, Rate};
 use kafka_playground::lab::what_if::{Failure, Row, Table};
 use kafka_playground::scene::view::{BrokerState, ClusterView};
+use kafka_playground::search::traffic::has_something_to_lose;
 use kafka_playground::text::{self, Lang, Rich};
 use kafka_playground::world::ClientNode;
 use std::rc::Rc;
@@ -139,6 +140,7 @@ impl WhatIfState {
             selected: self.selected,
             has_pairs: self.has_pairs,
             silent: silent.map(|producer| producer.name.clone()).zip(cluster.topics.first().map(|topic| topic.name.clone())),
+            is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),
             is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),
             is_old: table.at() != player.lab.now(),

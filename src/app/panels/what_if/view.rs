@@ -35,6 +35,8 @@ pub(crate) struct WhatIfView {
     pub(crate) silent: Option<(Rc<str>, Rc<str>)>,
     /// Whether stock clients have connected: they don't go on in forks.
     pub(crate) has_outside: bool,
+    /// Nobody writes, and nothing was written.
+    pub(crate) is_empty: bool,
     pub(crate) is_counting: bool,
     /// Time has gone on since.
     pub(crate) is_old: bool,
@@ -68,6 +70,8 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             }
             if view.has_outside {
                 <p class="note">{ ui.say(Word::WhatIfOutside) }</p>
+            } else if view.is_empty {
+                <p class="note">{ ui.say(Word::NothingToLose) }</p>
             }
             <table class={view.is_old.then_some("is-old")} aria-busy={aria(view.is_counting)}>
                 <thead>
