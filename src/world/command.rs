@@ -1,8 +1,12 @@
-//! All commands that a world accepts, as plain data. `grammar` parses them and `print` prints them.
+//! All commands that a world accepts, each with its canonical line, which `grammar` parses back.
 
+use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, REQUEST, SWITCH};
+use super::print::{Alone, Span, Text, configs, joined, one, option, word_of};
 use crate::kafka::config::{ConfigKey, Versions};
+use base64::Engine;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+use std::fmt;
 use std::rc::Rc;
 
 pub use crate::kafka::broker::truncation::Truncation;
@@ -414,4 +418,182 @@ pub enum Command {
     Promise(Promise),
     /// Takes in what a program outside of the simulation does.
     Outside(Outside),
+}
+
+impl fmt::Display for Promise {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Promise::NothingLost => f.write_str("promise nothing-lost"),
+            Promise::NothingReadLost => f.write_str("promise nothing-read-lost"),
+            Promise::StoredOnce => f.write_str("promise stored-once"),
+            Promise::KeyOrder => f.write_str("promise key-order"),
+            Promise::ReadWithin(span) => write!(f, "promise read-within {}", Span(*span)),
+            Promise::OnlineWithin(span) => write!(f, "promise online-within {}", Span(*span)),
+            Promise::ReadOnce => f.write_str("promise read-once"),
+            Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", Text(&answer.join("\n"))),
+        }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Command::Cluster(cluster) => cluster.fmt(f),
+            Command::World(stored) => write!(f, "world {}", Alone(stored)),
+            Command::Broker { broker, rack } => {
+                write!(f, "broker {broker}")?;
+                option(f, "rack", &rack.as_deref().map(Text))
+            }
+            Command::Unregister { broker } => write!(f, "unregister {broker}"),
+            Command::Topic { topic, placement, configs: set } => {
+                write!(f, "topic {}", Alone(topic))?;
+                match placement {
+                    Placement::Automatic { partitions, replication_factor } => {
+                        option(f, "partitions", &Some(partitions).filter(|n| **n != -1))?;
+                        option(f, "replication", &Some(replication_factor).filter(|n| **n != -1))?;
+                    }
+                    Placement::Manual(lists) => {
+                        let lists: Vec<String> = lists.iter().map(|replicas| joined(replicas, ",")).collect();
+                        write!(f, " replicas={}", joined(&lists, "/"))?;
+                    }
+                    Placement::Existing(partitions) => {
+                        let leaders = partitions.iter().map(|p| if p.leader == NO_LEADER { "none".into() } else { p.leader.to_string() });
+                        write!(f, " leader={}", joined(&leaders.collect::<Vec<String>>(), "/"))?;
+                        let mut partitions = partitions.clone();
+                        for (name, ids) in PARTITION_LISTS {
+                            let lists: Vec<String> = partitions.iter_mut().map(|p| joined(ids(p), ",")).collect();
+                            if name == "isr" || lists.iter().any(|list| !list.is_empty()) {
+                                write!(f, " {name}={}", joined(&lists, "/"))?;
+                            }
+                        }
+                    }
+                }
+                configs(f, set)
+            }
+            Command::Partitions { topic, count } => write!(f, "partitions {} {count}", Alone(topic)),
+            Command::Config { resource, configs: set } => {
+                f.write_str("config")?;
+                match resource {
+                    ConfigResource::Topic(topic) => write!(f, " {}", Alone(topic))?,
+                    ConfigResource::Group(group) => write!(f, " group={}", Text(group))?,
+                    ConfigResource::Broker(Some(id)) => write!(f, " broker={id}")?,
+                    ConfigResource::Broker(None) => {}
+                }
+                configs(f, set)
+            }
+            Command::Delete { topic } => write!(f, "delete {}", Alone(topic)),
+            Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", one(partition)),
+            Command::Producer { producer, configs: set } => {
+                write!(f, "producer {producer}")?;
+                configs(f, set)
+            }
+            Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Alone(&send.topic)),
+            Command::Send { producer, send } => write!(f, "send {producer} {}{send}", Alone(&send.topic)),
+            Command::Await { producer } => write!(f, "await {producer}"),
+            Command::Rate { producer, rate, send } => write!(f, "rate {producer} {} {rate}{send}", Alone(&send.topic)),
+            Command::RateOff { producer } => write!(f, "rate {producer} off"),
+            Command::Begin { producer } => write!(f, "begin {producer}"),
+            Command::Commit { client } => write!(f, "commit {client}"),
+            Command::Abort { producer } => write!(f, "abort {producer}"),
+            Command::Offsets { producer, consumer, epoch } => {
+                write!(f, "offsets {producer} {consumer}")?;
+                option(f, "epoch", epoch)
+            }
+            Command::Consumer { consumer, subscription, group, process, configs: set } => {
+                write!(f, "consumer {consumer}")?;
+                match subscription {
+                    Subscription::Topics(topics) => write!(f, " topics={}", Text(&joined(topics, ",")))?,
+                    Subscription::Partitions(partitions) => write!(f, " assign={}", Text(&joined(partitions, ",")))?,
+                }
+                option(f, "group", &group.as_deref().map(Text))?;
+                option(f, "process", &process.map(Span))?;
+                configs(f, set)
+            }
+            Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", Text(&joined(topics, ","))),
+            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", word_of(SWITCH, on)),
+            Command::Share { consumer, topics, group, configs: set } => {
+                write!(f, "share {consumer} topics={} group={}", Text(&joined(topics, ",")), Text(group))?;
+                configs(f, set)
+            }
+            Command::Acknowledge { consumer, records, answer } => {
+                let records = records.as_ref().map(|records| records.iter().map(|(p, offset)| format!("{p}@{offset}")).collect::<Vec<_>>());
+                let records = records.map_or("all".to_owned(), |records| joined(&records, ","));
+                write!(f, "acknowledge {consumer} {} {}", Alone(&records), word_of(ACKNOWLEDGEMENTS, answer))
+            }
+            Command::Reset { group, partition, offset } => {
+                write!(f, "reset {} {}", Alone(group), Alone(&format!("{partition}@{offset}")))
+            }
+            Command::Read { consumer } => write!(f, "read {consumer}"),
+            Command::Seek { consumer, partition, offset } => write!(f, "seek {consumer} {} {offset}", one(partition)),
+            Command::Close { client } => write!(f, "close {client}"),
+            Command::Freeze { client } => write!(f, "freeze {client}"),
+            Command::Thaw { client } => write!(f, "thaw {client}"),
+            Command::Kill { node } => write!(f, "kill {node}"),
+            Command::Stop { node } => write!(f, "stop {node}"),
+            Command::Start { node, configs: set } => {
+                write!(f, "start {node}")?;
+                configs(f, set)
+            }
+            Command::Pause { node } => write!(f, "pause {node}"),
+            Command::Resume { node } => write!(f, "resume {node}"),
+            Command::PowerLoss { node, keep } => {
+                write!(f, "power-loss {node}")?;
+                let keep = keep.as_ref().map(|keep| {
+                    let items: Vec<String> = keep.iter().map(|(partition, records)| format!("{partition}:{records}")).collect();
+                    joined(&items, ",")
+                });
+                option(f, "keep", &keep.as_deref().map(Text))
+            }
+            Command::LoseDisk { node } => write!(f, "lose-disk {node}"),
+            Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Alone(dir)),
+            Command::Cut { from, to, one_way } => write!(f, "cut {from} {}{to}", if *one_way { "-> " } else { "" }),
+            Command::Heal { between: None } => f.write_str("heal"),
+            Command::Heal { between: Some((one, other)) } => write!(f, "heal {one} {other}"),
+            Command::Slow { from, to, latency, jitter, loss } => {
+                write!(f, "slow {from} {to} latency={}", Span(*latency))?;
+                option(f, "jitter", &Some(Span(*jitter)).filter(|jitter| jitter.0 != 0))?;
+                option(f, "loss", loss)
+            }
+            Command::Fail { broker, partition } => write!(f, "fail {broker} {}", one(partition)),
+            Command::Disk { node, latency } => write!(f, "disk {node} latency={}", Span(*latency)),
+            Command::Elect { election, partition } => write!(f, "elect {} {}", word_of(ELECTIONS, election), one(partition)),
+            Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", one(partition)),
+            Command::Reassign { partition, replicas: Some(replicas) } => {
+                write!(f, "reassign {} {}", one(partition), Alone(&joined(replicas, ",")))
+            }
+            Command::After { delay, command } => write!(f, "after {} {command}", Span(*delay)),
+            Command::On { occurrence, times, command } => {
+                write!(f, "on {occurrence}")?;
+                match times {
+                    Some(1) => {}
+                    Some(times) => write!(f, " times={times}")?,
+                    None => write!(f, " times={ALWAYS}")?,
+                }
+                write!(f, " {command}")
+            }
+            Command::Off(None) => f.write_str("on off"),
+            Command::Off(Some(occurrence)) => write!(f, "on {occurrence} off"),
+            Command::Fault { fault, call } => {
+                fault.fmt(f)?;
+                let Some(Call { client, server, nth }) = call else { return Ok(()) };
+                write!(f, " {client} {server}")?;
+                option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
+            }
+            Command::Wait { duration } => write!(f, "wait {}", Span(*duration)),
+            Command::WaitOn(None) => f.write_str("wait on"),
+            Command::WaitOn(Some(occurrence)) => write!(f, "wait on {occurrence}"),
+            Command::Describe(what) => what.fmt(f),
+            Command::Promise(promise) => promise.fmt(f),
+            Command::Outside(Outside::Connect { connection, client, broker, library }) => {
+                write!(f, "outside {connection} connect {} {broker}", Alone(client))?;
+                library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Alone(&library.name), Alone(&library.version)))
+            }
+            Command::Outside(Outside::Request { connection, call, request }) => {
+                // Only requests of brokers and controllers can't be written, and nobody outside sends those.
+                let bytes = postcard::to_allocvec(&**request).map_err(|_| fmt::Error)?;
+                write!(f, "outside {connection} request {call} {} {}", request.name(), REQUEST.encode(bytes))
+            }
+            Command::Outside(Outside::Close { connection }) => write!(f, "outside {connection} close"),
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! Parses a line of text into a [`Command`]: the language of scenario files, shared links, the console and the command line.
 //!
 //! A line is a list of words. `name=value` is an option or a configuration. A word or value with whitespace, `#` or a newline must be a
-//! JSON string, and `#` outside of one begins a comment. `print` turns a command back into its canonical line.
+//! JSON string, and `#` outside of one begins a comment.
 
 mod on;
 mod outside;
