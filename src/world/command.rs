@@ -484,7 +484,7 @@ impl fmt::Display for Command {
             Command::Delete { topic } => write!(f, "delete {}", Alone(topic)),
             Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", one(partition)),
             Command::Producer { producer, configs: set } => {
-                write!(f, "producer {producer}")?;
+                write!(f, "producer {}", Alone(producer))?;
                 configs(f, set)
             }
             Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Alone(&send.topic)),
@@ -500,7 +500,7 @@ impl fmt::Display for Command {
                 option(f, "epoch", epoch)
             }
             Command::Consumer { consumer, subscription, group, process, configs: set } => {
-                write!(f, "consumer {consumer}")?;
+                write!(f, "consumer {}", Alone(consumer))?;
                 match subscription {
                     Subscription::Topics(topics) => write!(f, " topics={}", Text(&joined(topics, ",")))?,
                     Subscription::Partitions(partitions) => write!(f, " assign={}", Text(&joined(partitions, ",")))?,
@@ -512,7 +512,7 @@ impl fmt::Display for Command {
             Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", Text(&joined(topics, ","))),
             Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", word_of(SWITCH, on)),
             Command::Share { consumer, topics, group, configs: set } => {
-                write!(f, "share {consumer} topics={} group={}", Text(&joined(topics, ",")), Text(group))?;
+                write!(f, "share {} topics={} group={}", Alone(consumer), Text(&joined(topics, ",")), Text(group))?;
                 configs(f, set)
             }
             Command::Acknowledge { consumer, records, answer } => {

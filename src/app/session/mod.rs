@@ -79,12 +79,15 @@ fn opening() -> Player {
 impl Session {
     /// Gives a command at the playhead. In the past this starts a branch.
     pub(crate) fn give(&mut self, command: &Command) -> Result<Answer, LineError> {
+        // Runs are kept and shared as text. A form can make a command that has no line, such as a client with a blank in its name.
+        let line = command.to_string();
+        Command::parse(&line).map_err(LineError::Unreadable)?;
         if let Some(live) = self.live.as_ref().filter(|_| self.player.is_live()) {
             // The server refuses it for the same reasons, but says them in English alone.
             self.player.lab.world().clone().apply(command).map_err(LineError::Refused)?;
-            return Ok(live.give(command.to_string()));
+            return Ok(live.give(line));
         }
-        panic_report::about_to(&command.to_string());
+        panic_report::about_to(&line);
         let lab = &self.player.lab;
         let before = (lab.is_in_past() || lab.is_followed()).then(|| self.player.clone());
         let shared = lab.applied();
