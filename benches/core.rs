@@ -1,6 +1,6 @@
 //! Measures the core: events and requests per second, seeks in a long history, and the cost of a snapshot.
 //!
-//! `payload bench --bench core -- instructions` counts instructions per event under valgrind instead, which other load on the machine doesn't
+//! `cargo bench --bench core -- instructions` counts instructions per event under valgrind instead, which other load on the machine doesn't
 //! disturb.
 #![allow(clippy::disallowed_methods, clippy::manual_checked_ops)] // a benchmark measures real time, and says nothing where there is nothing to compare
 
@@ -257,7 +257,7 @@ fn main() {
     let args: Vec<String> = std::env::args().skip(1).filter(|a| a != "--bench").collect();
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     match words.as_slice() {
-        // `payload test` only checks that the benchmark runs.
+        // `cargo test` only checks that the benchmark runs.
         [] if !std::env::args().any(|a| a == "--bench") => run(&mut world("cluster brokers=1\nwait 1s"), 100),
         [] => {
             speed();

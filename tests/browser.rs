@@ -1,4 +1,4 @@
-//! The page in headless Chromium. `payload xtask test` builds the site and runs these tests; plain `payload test` skips them.
+//! The page in headless Chromium. `cargo xtask test` builds the site and runs these tests; plain `cargo test` skips them.
 
 #[path = "browser/axe.rs"]
 mod axe;

@@ -447,7 +447,7 @@ fn scenarios() -> Vec<PathBuf> {
     files
 }
 
-// `payload xtask record` rewrites these files, and must leave what it doesn't record as it was.
+// `cargo xtask record` rewrites these files, and must leave what it doesn't record as it was.
 #[test]
 fn recorded_scenarios_print_byte_for_byte() {
     let files = scenarios();

@@ -25,7 +25,7 @@ fn a_star_stands_for_any_text_within_a_line() {
     assert!(!answer_matches(&lines(&["*"]), &lines(&["a", "b"])));
 }
 
-// `payload xtask record` and `playground run` print new answers; everything else must stay as written.
+// `cargo xtask record` and `playground run` print new answers; everything else must stay as written.
 #[test]
 fn prints_new_answers_into_the_same_layout() {
     let text = "# Why.\ncluster brokers=1\n\ntopic t  partitions=1 # one\ndescribe brokers\n----\n1 fenced\n\nwait 1s";

@@ -297,7 +297,7 @@ fn no_test_is_left_out() {
 
 #[test]
 fn every_mutant_can_still_be_made() {
-    // Why: `payload xtask mutants` runs seldom, so whoever changes a rule should hear here that its patch no longer fits.
+    // Why: `cargo xtask mutants` runs seldom, so whoever changes a rule should hear here that its patch no longer fits.
     for (patch, _) in files("tests/mutants", &[".patch"]) {
         let checked = std::process::Command::new("git").args(["apply", "--check", &patch]).current_dir(root()).output().expect("git");
         assert!(checked.status.success(), "{patch}: {}", String::from_utf8_lossy(&checked.stderr));

@@ -8,7 +8,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// A cluster for real clients, with the page. `payload xtask test` has built the program.
+/// A cluster for real clients, with the page. `cargo xtask test` has built the program.
 pub(crate) struct Cluster {
     process: Child,
     pub(crate) bootstrap: String,

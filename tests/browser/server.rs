@@ -1,4 +1,4 @@
-//! A small static file server for `payload xtask serve` and the browser tests.
+//! A small static file server for `cargo xtask serve` and the browser tests.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};

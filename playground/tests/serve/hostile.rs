@@ -1,4 +1,4 @@
-//! Clients that send nonsense. `FRAMES=1000000 payload test --release -p playground nonsense` sends that much.
+//! Clients that send nonsense. `FRAMES=1000000 cargo test --release -p playground nonsense` sends that much.
 
 use crate::cluster::{Cluster, ask};
 use kafka_playground::sim::rng::Rng;

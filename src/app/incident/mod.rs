@@ -30,7 +30,7 @@ const WIDE: f64 = 900.0;
 /// How long the playhead rests at an event, in real microseconds.
 const PACE: i64 = 1_600_000;
 
-/// Logs of real clusters, for whoever has none at hand. `payload xtask` puts them beside the page.
+/// Logs of real clusters, for whoever has none at hand. `cargo xtask` puts them beside the page.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
 /// What the rail shows.

@@ -1,4 +1,4 @@
-//! The files of the page. `payload xtask` builds them, and puts them into the program with the feature `page`.
+//! The files of the page. `cargo xtask` builds them, and puts them into the program with the feature `page`.
 
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{StatusCode, Uri};
