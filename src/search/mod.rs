@@ -288,11 +288,13 @@ impl Search {
         branch.run.go_to(square.when);
         let fault = &self.faults[square.fault];
         let question = &self.report.question;
-        let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault, branch.schedule.strikes.is_empty()));
-        let known = self.known.get(&key).copied().filter(|_| !question.equal_states);
+        let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault));
+        let level = self.report.levels.len() - 1;
+        // An outline has neither jitter nor timers such as `linger.ms`, and these decide a race. Single faults are few enough to run them all.
+        let is_run_anyway = question.equal_states || (level == 1 && fault.reaction > 0);
+        let known = self.known.get(&key).copied().filter(|_| !is_run_anyway);
         let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
         schedule.strikes.push(Strike { when: run.world.when(), fault: fault.clone(), lasts: self.lasts });
-        let level = self.report.levels.len() - 1;
         let is_last = schedule.strikes.len() == level;
         if self.branches.len() == 1 {
             self.at = index;

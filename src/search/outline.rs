@@ -129,14 +129,14 @@ impl Outline {
     }
 
     /// Identifies a fault in this state.
-    pub(super) fn key(&self, fault: &Fault, is_first: bool) -> u64 {
+    pub(super) fn key(&self, fault: &Fault) -> u64 {
         let colour = |node: &NodeId| self.nodes.iter().find(|(other, _)| other == node).map(|(_, colour)| *colour);
         let mut colours: Vec<Option<u64>> = fault.nodes.iter().map(colour).collect();
         if fault.kind != Kind::CutOneWay {
             colours.sort();
         }
         // What comes before others have reacted to the fault finds them as they were.
-        let (reaction, tick) = (fault.reaction, fault.tick(is_first));
+        let (reaction, tick) = (fault.reaction, fault.tick(false));
         let crossing: Vec<Micros> = self.to_come.iter().filter(|left| **left < reaction).map(|left| left / tick).collect();
         hash((self.all, fault.kind, colours, crossing))
     }
