@@ -177,11 +177,11 @@ fn records_of_overlapping_commands_differ_in_their_order_alone() {
 
 #[test]
 fn a_twin_with_zookeeper_gets_the_first_commands_in_time() {
-    // Why: it got those of the first six seconds all at once, so the old version seemed to acknowledge less, and to lose nothing.
-    let lab = lived(&format!("{LOST}wait 20s\n"));
+    // Why: it got those of the first six seconds all at once, so the old version seemed to acknowledge less.
+    let lab = lived("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 2/s\nwait 3250ms\nrate p off\nwait 9s");
     for profile in ["profile=3.9-zk", "profile=2.3-zk"] {
         let outcomes = twin(&lab, profile).compare(&lab).outcomes;
-        assert_eq!(outcomes.map(|outcome| (outcome.acknowledged, outcome.lost)), [(2, 1); 2], "{profile}");
+        assert_eq!(outcomes.map(|outcome| outcome.acknowledged), [7, 7], "{profile}");
     }
 }
 

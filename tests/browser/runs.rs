@@ -348,8 +348,10 @@ fn a_name_that_no_link_could_hold_is_refused() -> Outcome {
     // Why: such a client was added, and from then on the run could be neither shared nor restored.
     let (browser, _site) = open_paused()?;
     browser.click("one('button', 'Add')")?;
-    browser.wait_for("return !!one('button', 'Add a producer')")?;
-    browser.js("const { form } = one('button', 'Add a producer'); form.elements.name.value = 'old service'; form.requestSubmit()")?;
+    browser.wait_for("return !!one('heading', 'Add a producer')")?;
+    browser.js(
+        "const form = one('heading', 'Add a producer').closest('form'); form.elements.name.value = 'old service'; form.requestSubmit()",
+    )?;
     browser.wait_for("return all('alert').some((why) => why.textContent.includes('old service'))")?;
     let is_there = browser.js("return one('group', 'Cluster').textContent.includes('old service')")?;
     ensure(is_there == json!(false), || "the client is there".into())
