@@ -327,7 +327,10 @@ impl Search {
         if is_broken && self.best.as_ref().is_none_or(|best| schedule.kinds() < best.kinds()) {
             self.best = Some(schedule);
         }
-        let tally = Tally { run: 1, same: 0, broken: u64::from(is_broken), next: squares.len() as u64 };
+        // Of equal states, the next level goes on from the first.
+        let first = self.known.get(&key).filter(|_| !self.report.question.equal_states);
+        let next = first.map_or(squares.len() as u64, |first| first.next);
+        let tally = Tally { run: 1, same: 0, broken: u64::from(is_broken), next };
         if self.branches.is_empty() && self.level().is_done {
             self.report.random.add(tally);
             if is_broken {

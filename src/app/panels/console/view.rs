@@ -259,5 +259,5 @@ fn refused(ui: &Ui, link: &Scope<Console>, error: &ConsoleError) -> Html {
         let onclick = link.callback(move |_| ConsoleMsg::Replace(replacement.clone()));
         html! { <>{ " " }<button type="button" class="text-button" {onclick}><code>{ &**line }</code></button></> }
     };
-    html! { <p class="console-error" id="console-error">{ rich(&line_error(ui.lang, &error.error)) }{ error.instead.as_ref().map(instead) }</p> }
+    html! { <p class="console-error" id="console-error" role="alert">{ rich(&line_error(ui.lang, &error.error)) }{ error.instead.as_ref().map(instead) }</p> }
 }
