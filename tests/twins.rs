@@ -1,5 +1,6 @@
 //! A run once more with one thing changed: what differs first, and how both went.
 
+use crate::outside::{Server, produce};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::alternatives::{Alternatives, Sort};
@@ -295,6 +296,22 @@ fn every_alternative_is_tried() {
     assert_eq!([lost("acks=all"), lost("min.insync.replicas=3"), lost("without kill 1")], [Ok(0), Ok(1), Ok(0)]);
     assert!(all.rows.iter().filter(|row| row.sort == Sort::Chance).all(|row| lost(&row.change.to_string()) == Ok(1)));
     assert!(all.rows.iter().any(|row| row.change.to_string() == "profile=3.9-zk"));
+}
+
+#[test]
+fn two_recordings_name_the_acks_that_were_changed() {
+    // Why: both got the same ack, and each was said to be the only one that did.
+    let [before, after] = [1, -1].map(|acks| {
+        let mut server = Server::new();
+        server.connect(1, "shop", 1);
+        server.request(1, 1, produce(acks, &["apple=1"]));
+        server.run(3 * SECOND);
+        server.opened()
+    });
+    let comparison = Comparison::new([&Heard::of(&before), &Heard::of(&after)], &Default::default());
+    let said = say::comparison(Lang::En, [&before, &after], &comparison, 9).join("\n");
+    assert!(said.contains("Only in A does shop write with acks=1.") && said.contains("Only in B does shop write with acks=all."), "{said}");
+    assert!(!said.contains("gets the ack"), "{said}");
 }
 
 #[test]

@@ -98,6 +98,8 @@ pub enum Contrast {
     OnlyHere,
     /// Both have this ack, but here the record wasn't committed yet.
     EarlyAck,
+    /// Only here does a program outside write with these `acks`.
+    Acks(i16),
     /// Both have this producer's records, but from this offset on in another order.
     Order {
         producer: NodeId,
@@ -171,7 +173,8 @@ struct Occurrence {
     entry: Rc<Entry>,
     /// The records that it is about, if they may be reported in other pieces.
     offsets: Range<i64>,
-    is_early: bool,
+    /// What it means if the other run lacks it.
+    contrast: Contrast,
 }
 
 /// What was heard of a run, to compare it with another.
@@ -225,6 +228,10 @@ impl Heard {
         self.next = number + 1;
         self.account.hear(number, entry);
         self.records.hear(world, number, entry);
+        if let Fact::BatchAcknowledged { acks, .. } = entry.fact {
+            let first = Occurrence { number, entry: entry.clone(), offsets: 0..1, contrast: Contrast::Acks(acks) };
+            self.add(format!("acks={acks} {}", world.name(entry.node)), first, true);
+        }
         match &entry.fact {
             Fact::RecordAcknowledged { partition, offset: Some(offset), .. }
             | Fact::BatchAcknowledged { partition, last_offset: offset, .. } => {
@@ -232,14 +239,14 @@ impl Heard {
             }
             Fact::HighWatermarkAdvanced { partition, from, to } => {
                 for (_, number, ack) in self.acks.remove(partition).into_iter().flatten().filter(|(ack, ..)| (*from..*to).contains(ack)) {
-                    let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, is_early: true };
+                    let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, contrast: Contrast::EarlyAck };
                     self.add(format!("early {}", world.name(ack.node)), early, true);
                 }
             }
             // Retries can end up in other batches.
             Fact::Appended { partition, records, client: None, .. } => {
                 for record in records.iter() {
-                    let one = Occurrence { number, entry: entry.clone(), offsets: 0..1, is_early: false };
+                    let one = Occurrence { number, entry: entry.clone(), offsets: 0..1, contrast: Contrast::OnlyHere };
                     self.add(format!("Appended {partition} {}", self.records.name(&canon::record(world, record))), one, false);
                 }
                 return;
@@ -247,7 +254,7 @@ impl Heard {
             _ => {}
         }
         if let Some((words, offsets)) = without_time(world, entry, &self.records) {
-            self.add(words, Occurrence { number, entry: entry.clone(), offsets, is_early: false }, happens_again(&entry.fact));
+            self.add(words, Occurrence { number, entry: entry.clone(), offsets, contrast: Contrast::OnlyHere }, happens_again(&entry.fact));
         }
     }
 
@@ -287,7 +294,7 @@ fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(
     let is_counted = |word: &str| {
         let name = word.split_once('=').map_or("", |(name, _)| name);
         // `offset=?` says that nobody asked for an ack.
-        (COUNTS.contains(&name) && word != "offset=?") || (offsets.is_some() && matches!(name, "from" | "to"))
+        (COUNTS.contains(&name) && word != "offset=?") || (offsets.is_some() && matches!(name, "from" | "to" | "acks"))
     };
     // Another leader, controller or coordinator can say the same.
     let is_own = fact.subject().is_none()
@@ -325,11 +332,10 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
     all.sort_by_key(|(side, one)| (one.entry.at, *side, one.number));
     let mut told: Vec<Difference> = Vec::new();
     let name = |entry: &Entry| <&'static str>::from(&entry.fact);
-    for (side, Occurrence { number, entry, is_early, .. }) in all {
+    for (side, Occurrence { number, entry, contrast, .. }) in all {
         let is_of_records = entry.fact.kind() == Kind::Records;
         let is_alike = |known: &Difference| {
-            let is_same_sort =
-                (known.contrast == Contrast::EarlyAck) == *is_early && known.entry.node == entry.node && name(&known.entry) == name(entry);
+            let is_same_sort = known.contrast == *contrast && known.entry.node == entry.node && name(&known.entry) == name(entry);
             is_of_records && known.side == side && is_same_sort
         };
         // Both decide about the same thing, and not alike.
@@ -340,8 +346,7 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
         if let Some(counterpart) = told.iter_mut().find(is_counterpart) {
             counterpart.instead = Some(entry.clone());
         } else if !told.iter().any(is_alike) {
-            let contrast = if *is_early { Contrast::EarlyAck } else { Contrast::OnlyHere };
-            told.push(Difference { side, number: *number, entry: entry.clone(), contrast, instead: None });
+            told.push(Difference { side, number: *number, entry: entry.clone(), contrast: contrast.clone(), instead: None });
         }
     }
     let records = runs.map(|run| &run.records);

@@ -117,6 +117,11 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich
             return in_another_order(lang, &run.world().name(*producer), &record(partition, *offset), *is_sent_so);
         }
         Contrast::SentAgain(again) => return sent_again(lang, runs, (*side, entry), again),
+        Contrast::Acks(acks) => {
+            let acks = if *acks < 0 { "acks=all".to_owned() } else { format!("acks={acks}") };
+            let args = [here, Arg::Name(&run.world().name(entry.node)), Arg::Code(&acks)];
+            return (say(lang, "Only in %0 does %1 write with %2.", "%0에서만 %1|이 %2 설정으로 씁니다.", &args), Rich::default());
+        }
         Contrast::OnlyHere | Contrast::EarlyAck => {}
     }
     let chain = why(run, &Question::Fact(*number));
