@@ -79,9 +79,12 @@ fn undisturbed(lang: Lang, client: &Client, tally: &Tally) -> Rich {
             say(lang, "%0 record|s sent without asking for an ack", "ack를 요청하지 않고 보낸 레코드 %0개", &args)
         }
         Client::Producer(_) => say(lang, "no ack yet", "아직 받은 ack 없음", &[]),
-        _ if tally.read > 0 => {
-            say(lang, "no record waited for longer than %0", "레코드가 %0 넘게 기다리지 않음", &[Arg::Text(&longest(&tally.unread))])
-        }
+        _ if tally.read > 0 => say(
+            lang,
+            "once stored, no record waited for longer than %0",
+            "저장된 레코드는 %0 넘게 기다리지 않음",
+            &[Arg::Text(&longest(&tally.unread))],
+        ),
         _ => say(lang, "nothing to read yet", "아직 읽을 레코드 없음", &[]),
     }
 }

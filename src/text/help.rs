@@ -1,6 +1,7 @@
 //! `help` in the scenario language: an example of every command, and what each does.
 
 use super::Lang;
+use super::promise::promise;
 use crate::lab::change::EXAMPLES;
 use crate::world::command::{Command, Fault};
 use crate::world::grammar::COMMANDS;
@@ -32,7 +33,11 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
         _ => None,
     };
     let does = does.map(|does| format!("# {does}"));
-    Some(does.into_iter().chain(examples).collect())
+    let explained = examples.into_iter().map(|line| match Command::parse(&line) {
+        Ok(Command::Promise(promised)) => format!("{line}  # {}", promise(lang, &promised).text()),
+        _ => line,
+    });
+    Some(does.into_iter().chain(explained).collect())
 }
 
 fn does(lang: Lang, command: &Command) -> &'static str {
@@ -123,10 +128,7 @@ fn does(lang: Lang, command: &Command) -> &'static str {
             "Lets time pass: so much, until something occurs, or until every line `on` is done. In a file, `@9.5 kill broker-1` gives that command 9.5 s after the start, whatever still waits.",
             "정한 시간 동안, 어떤 일이 일어날 때까지, 또는 모든 `on` 줄이 끝날 때까지 시간이 흐르게 합니다. 파일에서 `@9.5 kill broker-1`처럼 쓰면 앞 명령의 결과를 기다리지 않고 시작 후 9.5초에 실행합니다.",
         ),
-        Command::Promise(_) => (
-            "Says what the run is to keep: nothing-lost, nothing-read-lost, stored-once, key-order, read-within, online-within, read-once, or an answer of describe.",
-            "실행이 지켜야 할 약속을 정합니다: nothing-lost, nothing-read-lost, stored-once, key-order, read-within, online-within, read-once, 또는 describe의 답.",
-        ),
+        Command::Promise(_) => ("Says what the run is to keep.", "실행이 지켜야 할 약속을 정합니다."),
         Command::Describe(_) => ("Shows the state of something.", "현재 상태를 보여 줍니다."),
         Command::Outside(_) => (
             "What a program outside of the simulation did, as a server recorded it.",

@@ -22,8 +22,8 @@ pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
 pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
     say(
         lang,
-        "Your applications are not in it. They go on in the cluster at %0.",
-        "내 애플리케이션은 여기에 없고, %0 클러스터에서 계속 실행됩니다.",
+        "Nothing here reaches your applications. Their cluster goes on at %0.",
+        "여기서 하는 일은 애플리케이션에 영향을 주지 않습니다. 클러스터는 %0에서 계속 실행됩니다.",
         &[Arg::Code(&address)],
     )
 }

@@ -146,6 +146,11 @@ fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
     let args = [Arg::Text(&span(lang, wait.lasts())), Arg::Name(&client.name), Arg::Text(&place)];
     Some(match is_ack {
         true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
-        false => say(lang, "Longest time without a read: %0 (%1%2)", "읽지 못한 가장 긴 시간: %0 (%1%2)", &args),
+        false => say(
+            lang,
+            "Longest time without a read, while records waited: %0 (%1%2)",
+            "읽을 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
+            &args,
+        ),
     })
 }

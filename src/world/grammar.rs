@@ -92,7 +92,19 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
     ("lose", &["response p1 broker-1", "request p1 broker-1 nth=2"]),
     ("wait", &["12s", "on LeaderElected orders-0", "on"]),
     ("describe", &["topic orders", "log orders-0", "group g", "brokers", "quorum", "records", "records all"]),
-    ("promise", &["nothing-lost", "read-within 30s", "describe topic orders answer=\"orders-0 leader=* isr=1,2,3\""]),
+    (
+        "promise",
+        &[
+            "nothing-lost",
+            "nothing-read-lost",
+            "stored-once",
+            "key-order",
+            "read-once",
+            "read-within 30s",
+            "online-within 30s",
+            "describe topic orders answer=\"orders-0 leader=* isr=1,2,3\"",
+        ],
+    ),
     ("outside", &["1 connect checkout broker-1", "1 request 1 ApiVersions AQA", "1 close"]),
 ];
 

@@ -145,7 +145,7 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
                 if panel.fate.duplicated {
                     <p>{ rich(&stored_twice(ui.lang)) }</p>
                 }
-                if judged == Verdict::LostAfterAck {
+                if judged == Verdict::LostAfterAck && panel.acks.is_some() {
                     { alternatives::entry(ui) }
                 }
             </div>
