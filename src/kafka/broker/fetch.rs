@@ -32,8 +32,9 @@ impl DelayedFetch {
 impl Broker {
     pub(super) fn on_fetch(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, out: &mut Effects) {
         let Request::Fetch(fetch) = &*request else { return };
-        let mut session = self.fetch_sessions.remove(&ticket.connection).unwrap_or_default();
+        let mut session = self.take_session(ticket);
         if let Err(error) = session.update(fetch) {
+            self.fetch_sessions.remove(&ticket.connection);
             return out.answer(ticket, Response::Error(error));
         }
         let answer = match fetch.replica {
@@ -49,6 +50,11 @@ impl Broker {
             self.wake_by(deadline, out);
         }
         self.fetch_sessions.insert(ticket.connection, session);
+    }
+
+    /// The session of a request's connection. Its entry stays, so that putting it back moves no other.
+    fn take_session(&mut self, ticket: Ticket) -> FetchSession {
+        self.fetch_sessions.get_mut(&ticket.connection).map(std::mem::take).unwrap_or_default()
     }
 
     /// Reads for a follower, and takes note of what it has copied.
@@ -134,6 +140,7 @@ impl Broker {
     }
 
     /// What a response has to say about a partition, if anything (`CachedPartition.maybeUpdateResponseData`).
+    #[inline(always)] // most partitions have none, and the call costs as much as finding that out
     fn news(&self, fetch: &FetchRequest, cached: &CachedPartition, replica: Option<&Replica>) -> Option<FetchedPartition> {
         let p = &cached.asked;
         let Some(replica) = replica else { return Some(failed(&p.partition, self.missing_error(&p.partition))) };
@@ -179,7 +186,7 @@ impl Broker {
     pub(super) fn try_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
         let Some(request) = self.fetches.get(&ticket).map(|delayed| delayed.request.clone()) else { return };
         let Request::Fetch(fetch) = &*request else { return };
-        let mut session = self.fetch_sessions.remove(&ticket.connection).unwrap_or_default();
+        let mut session = self.take_session(ticket);
         let answer = self.read(fetch, &session);
         if is_up || is_enough(fetch, &answer) {
             self.fetches.remove(&ticket);
