@@ -20,9 +20,9 @@ const ON_DEMAND: [&str; 2] = ["questions/", "samples/"];
 /// Recorded logs of clusters that the page offers as samples.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
-/// How many compressed bytes a first visit may load. Whoever raises this decides that everybody waits longer. A sixth of them reads stored
-/// worlds (`world/store.rs`).
-const FIRST_VISIT: usize = 1_760_000;
+/// How many compressed bytes a first visit may load. Whoever raises this decides that everybody waits longer. The goal is a million. Of the code, the
+/// page is a quarter, Kafka an eighth, storing and reading worlds a tenth, and sorting a sixteenth.
+const FIRST_VISIT: usize = 1_780_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {

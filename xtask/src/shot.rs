@@ -148,7 +148,7 @@ fn many() -> Result<(), String> {
          playground.seek(20_000_000); \
          for (const topic of ['audit', 'clicks', 'orders']) playground.apply(`rate p-${topic} ${topic} 30/s`); \
          playground.seek(25_000_000)")?;
-    browser.click("one('button', 'group feed')")?;
+    browser.click("one('button', 'feed')")?;
     browser.click("one('button', 'Open', one('region', 'Selected'))")?;
     browser.wait_for("return all('button', '', one('group', 'Members')).length === 198")?;
     println!("198 consumers, 200 partitions: {}", measure(&browser, "playground.play();")?);
