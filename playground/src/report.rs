@@ -61,7 +61,7 @@ pub(crate) fn print_worst(text: &str, review: &Review, out: &mut impl Write) -> 
     }
     let Ok(mut player) = Player::open(text) else { return Ok(()) };
     if let Some(worst) = review.worst() {
-        if let Some(question) = review.question(&worst.promise, player.lab.world()) {
+        if let Some(question) = review.question(&worst.promise, [&World::new(), player.lab.world()]) {
             writeln!(out, "What led to the first broken promise:")?;
             lost::tell_why(&player.lab, &question, out)?;
         }

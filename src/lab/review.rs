@@ -34,12 +34,14 @@ impl Review {
         self.verdicts.iter().all(|verdict| verdict.is_kept) && self.in_vain.is_empty()
     }
 
-    /// What to ask "Why?" about, if a promise was broken. `world` is the run's end.
-    pub fn question(&self, promise: &Promise, world: &World) -> Option<Question> {
-        let record = |(partition, position): (&TopicPartition, _)| Question::Record(partition.clone(), position);
+    /// What to ask "Why?" about, if a promise was broken between two worlds.
+    pub fn question(&self, promise: &Promise, [before, end]: [&World; 2]) -> Option<Question> {
+        let new = |(partition, position): (&TopicPartition, _)| {
+            (!before.ledger.fate(partition, position).lost).then(|| Question::Record(partition.clone(), position))
+        };
         match promise {
-            Promise::NothingLost => world.ledger.lost().next().map(record),
-            Promise::NothingReadLost => world.ledger.lost_after_read().next().map(record),
+            Promise::NothingLost => end.ledger.lost().find_map(new),
+            Promise::NothingReadLost => end.ledger.lost_after_read().find_map(new),
             _ => self.verdicts.iter().find(|verdict| verdict.promise == *promise)?.fact().map(Question::Fact),
         }
     }
@@ -58,16 +60,25 @@ pub fn promises(commands: &[Recorded]) -> Vec<Promise> {
 
 impl Lab {
     pub fn review(&self) -> Review {
-        let (account, world) = self.account();
-        Review::new(&promises(self.commands()), &account, &world)
+        self.review_since(&World::new())
     }
 
-    /// The account of the whole run, and the world in which it ends.
-    pub fn account(&self) -> (Account, World) {
-        let mut account = Account::begin(&World::new());
-        self.remember(|number, entry| account.hear(number, entry));
-        (self.run.forgotten..).zip(&self.run.facts).for_each(|(number, entry)| account.hear(number, entry));
-        (account, self.end())
+    /// How it went since an earlier world of this run.
+    pub fn review_since(&self, before: &World) -> Review {
+        Review::new(&promises(self.commands()), &self.account_since(before), &self.end())
+    }
+
+    /// The account from an earlier world of this run to its end.
+    pub fn account_since(&self, before: &World) -> Account {
+        let mut account = Account::begin(before);
+        let mut hear = |number: u64, entry: &Rc<Entry>| {
+            if number >= before.fact_count {
+                account.hear(number, entry);
+            }
+        };
+        self.remember(&mut hear);
+        (self.run.forgotten..).zip(&self.run.facts).for_each(|(number, entry)| hear(number, entry));
+        account
     }
 
     /// Tells the first facts of the run once more, which a long one has forgotten. It runs its beginning again for that.

@@ -169,10 +169,11 @@ impl Search {
         })
     }
 
-    /// Whether a whole run keeps the promise; `None` if it isn't possible.
+    /// Whether a run like the found one keeps the promise from where the search begins; `None` if it isn't possible.
     pub fn keeps_promise(&self, run: &str) -> Option<bool> {
-        let (account, world) = Player::open(run).ok()?.lab.account();
-        Some(self.promise.judge(&account.report(&world), &world).is_kept)
+        let mut lab = Player::open(run).ok()?.lab;
+        lab.seek(self.base.world.now);
+        lab.review_since(lab.world()).verdicts.iter().find(|verdict| verdict.promise == self.promise).map(|verdict| verdict.is_kept)
     }
 
     /// Goes on with a search of one share that was stopped. What it was trying at the time begins anew.

@@ -1,5 +1,7 @@
 //! "Can this lose my data?" on the page: asked by pointer and by keyboard, in both languages, stopped, resumed, replayed and shared.
 
+use super::compare::LOST;
+use super::runs::open_file;
 use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state};
 use crate::driver::{Browser, Options, Site, key};
 use serde_json::json;
@@ -144,6 +146,18 @@ fn who_is_left_out_is_named_and_searched_next() -> Outcome {
     browser.wait_for("return !one('button', 'faults of broker-1').disabled")?;
     browser.click("one('button', 'faults of broker-1')")?;
     verdict(&browser, "found").map(|_| ())
+}
+
+#[test]
+fn tells_of_the_loss_that_it_found_and_not_of_an_earlier_one() -> Outcome {
+    // Why: people ask just after they have lost a record, and got that record's story under the new verdict.
+    let (browser, _site) = open_paused()?;
+    open_file(&browser, "lost", LOST)?;
+    open_search(&browser)?;
+    browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
+    verdict(&browser, "found")?;
+    let story = browser.js("return one('list', 'How it happens').textContent")?.to_string();
+    ensure(story.contains("broker-2 appends") && !story.contains("broker-1 appends"), || story.clone())
 }
 
 #[test]

@@ -50,7 +50,7 @@ impl Test {
             // The cluster may have ended first.
             _ = inputs.send(Input::Tested(status.ok()));
         });
-        let (promises, (account, _)) = (promises(lab.commands()), lab.account());
+        let (promises, account) = (promises(lab.commands()), lab.account_since(&World::new()));
         Ok(Test { command: command.join(" "), status: None, promises, account, ended_at: None })
     }
 

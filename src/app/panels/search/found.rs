@@ -31,8 +31,10 @@ impl FoundRun {
     /// Runs it. `first` is the index of the first command that the search has added.
     pub(super) fn new(lang: Lang, run: &Found, promise: &Promise, first: usize) -> Option<FoundRun> {
         let mut player = Player::open(&run.scenario).ok()?;
-        let (lab, review) = (&player.lab, player.lab.review());
-        let question = review.question(promise, lab.world());
+        // What the run had lost before is another story.
+        let (lab, before) = (&player.lab, player.lab.before(first)?);
+        let review = lab.review_since(&before);
+        let question = review.question(promise, [&before, lab.world()]);
         let mut moments: Vec<CauseStep> = question.into_iter().flat_map(|question| why(lab, &question)).map(in_effect).collect();
         // The chain may leave out a fault that only made room for another one, and there may be none.
         let others = given(lab, first).into_iter().map(in_effect).filter(|moment| match &moment.what {
