@@ -90,7 +90,7 @@ impl Screen {
     pub(crate) fn compare(&mut self, change: Option<Change>) {
         if change.is_some() {
             self.go(MainView::Cluster);
-            self.run.selected = None;
+            (self.run.selected, self.notice) = (None, None);
             self.open.page(RailPage::Alternatives);
             self.open.show_from_top();
             // Where the rail lies over the scene, it would hide what was asked for.

@@ -71,7 +71,7 @@ pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: 
                     <li class="dim num">{ format!("+ {}", count - ROOM) }</li>
                 }
             </ul>
-            if counter == Counter::LostAfterAck && count > 0 {
+            if counter == Counter::LostAfterAck && count > 0 && !cluster.has_outside() {
                 { super::alternatives::entry(ui) }
             }
         </section>

@@ -51,7 +51,7 @@ impl FormView {
             refused,
             price,
             lacks,
-            nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).map(ring).collect(),
+            nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).filter(|node| world.is_up(*node)).map(ring).collect(),
             topics: topics(world).cloned().collect(),
             senders: senders(world, asked.topic.as_deref()),
         }

@@ -68,6 +68,9 @@ struct Begun {
 
 impl SearchState {
     pub(crate) fn act(&mut self, act: &Search, screen: &mut Screen) {
+        if matches!(act, Search::Begin | Search::Next(_) | Search::AskAgain) {
+            screen.open.show_from_top();
+        }
         match act {
             Search::Choose(asked) => {
                 (self.asked, self.price) = (asked.clone(), None);

@@ -1,7 +1,6 @@
 //! A record's panel: whether it is safe, which brokers have it, and its life from the producer to the consumer.
 
 use crate::app::act::Act;
-use crate::app::panels::alternatives;
 use crate::app::ui::{Ui, clock_at, rich};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{Closed, RecordId, TopicPartition};
@@ -144,9 +143,6 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
                 <p>{ rich(&whereabouts(ui.lang, &panel.on, panel.leader, panel.fate.read)) }</p>
                 if panel.fate.duplicated {
                     <p>{ rich(&stored_twice(ui.lang)) }</p>
-                }
-                if judged == Verdict::LostAfterAck && panel.acks.is_some() {
-                    { alternatives::entry(ui) }
                 }
             </div>
             { life(ui, panel) }

@@ -10,6 +10,7 @@ use super::partition::{self, PartitionPanel};
 use super::record::{self, RecordPanel};
 use super::{client, group, topic};
 use crate::app::act::{Act, Selected};
+use crate::app::panels::alternatives;
 use crate::app::panels::forms::FormsView;
 use crate::app::stage::inside::can_open;
 use crate::app::stage::inside::crew::other_groups;
@@ -65,12 +66,14 @@ pub(crate) struct SelectionView {
     again: Option<(Rich, u64)>,
     /// Messages in flight that concern it, so that each can be reached without a pointer.
     in_flight: Vec<InFlight>,
+    /// It is a lost record, and the run can be repeated with other settings.
+    offers_comparison: bool,
 }
 
 impl SelectionView {
     /// Without what would open or strike the other run: only that one takes commands.
     pub(super) fn of_twin(mut self) -> SelectionView {
-        self.opens = None;
+        (self.opens, self.offers_comparison) = (None, false);
         if let Panel::Message(message) = &mut self.panel {
             message.in_hand = None;
         }
@@ -116,7 +119,14 @@ pub(crate) fn read(
     let again = reader.and_then(|reader| account.follow(lab, 0)?.client(&reader)?.again.clone());
     let again = again.map(|again| (text::members::again(lang, &again, |node| world.name(node)), again.fact));
     let opens = selected.filter(|thing| panel != Panel::Nothing && opened != Some(thing) && can_open(world, thing)).cloned();
+    let question = match selected {
+        Some(Selected::Record(partition, position)) => Some(Question::Record(partition.clone(), *position)),
+        Some(Selected::Why(question)) => Some(question.clone().settled(world)),
+        _ => None,
+    };
+    let is_lost = matches!(question, Some(Question::Record(partition, position)) if world.ledger.fate(&partition, position).lost);
     SelectionView {
+        offers_comparison: is_lost && !cluster.has_outside(),
         thing: selected.cloned(),
         panel,
         opens,
@@ -211,6 +221,9 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
                 </button>
             }
             { panel }
+            if view.offers_comparison {
+                { alternatives::entry(ui) }
+            }
             if !why.is_empty() && !matches!(view.panel, Panel::Outside(_)) {
                 if !matches!(view.panel, Panel::Why | Panel::Nothing) || matches!(view.thing, Some(Selected::Message(_))) {
                     <h3>{ ui.say(Word::Why) }</h3>
