@@ -89,6 +89,8 @@ impl Copy {
     fn search(&self, rule: &str) -> Result<(Option<String>, u64), String> {
         let mut search = Command::new(self.0.join("target/debug/playground"));
         search.arg("search").arg(folder().join(format!("{rule}.txt"))).args(["--nodes", "brokers,controllers", "--faults", "1", "--json"]);
+        // Only `p` has acks=all. Other producers set the scene up, and would lose records with every rule in place.
+        search.args(["--meanwhile", "send p t value=a", "--meanwhile", "after 10ms send p t value=b"]);
         let said = search.output().map_err(|e| format!("playground: {e}"))?;
         let report: Value = serde_json::from_slice(&said.stdout)
             .map_err(|_| format!("{rule}: the search has no result: {}", String::from_utf8_lossy(&said.stderr)))?;
