@@ -138,7 +138,7 @@ pub struct Report {
     pub shares: Vec<Share>,
     /// The faults by their commands.
     pub faults: Vec<String>,
-    /// Those of the cluster of whom none fails.
+    /// The roles whose nodes never fail.
     pub other_roles: Vec<Role>,
     /// The topics that nobody writes to while faults strike.
     pub other_topics: Vec<String>,

@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 /// How far apart the two records are that a producer sends meanwhile: far enough for two batches, close enough for both to be in flight.
 const APART: Micros = 10 * MILLISECOND;
-/// To so many topics a producer writes at most. Each brings more instants to try.
+/// A producer writes to at most this many topics. Each brings more instants to try.
 const MOST_TOPICS: usize = 3;
 
 /// Two records by each sender to each of its partitions.

@@ -214,7 +214,7 @@ pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
 /// That the verdict says nothing of writes to these topics.
 pub fn nobody_wrote(lang: Lang, topics: &[String]) -> Rich {
     let names = list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
-    say(lang, "Nobody wrote to %0.", "%0에는 아무도 쓰지 않았습니다.", &[Arg::Code(&names)])
+    say(lang, "Writes to %0 were not tried.", "%0에 쓰는 경우는 시험하지 않았습니다.", &[Arg::Code(&names)])
 }
 
 /// The accessible name of a square: a fault at an instant, and what came of it.

@@ -126,7 +126,7 @@ words! {
     RingsLeaveOut "Click one to leave it out." "고리를 누르면 제외됩니다.",
     WhichTopic "Which topic?" "어느 토픽에 쓸까요?",
     UsualTopic "automatic" "자동",
-    NobodyReads "Nobody reads here, so nothing can break this. Add a consumer that reads as yours does." "읽는 컨슈머가 없어 이 약속은 깨질 수 없습니다. 실제와 같은 설정의 컨슈머를 추가하세요.",
+    NobodyReads "The search needs a simulated consumer for this. Add one that reads as yours does." "이 약속을 시험하려면 시뮬레이션 컨슈머가 필요합니다. 실제와 같은 설정의 컨슈머를 추가하세요.",
     SearchWho "Who" "대상",
     HowManyFaults "How many in one run?" "한 실행에 몇 번까지?",
     BeginSearch "Search" "찾기",

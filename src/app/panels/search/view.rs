@@ -117,7 +117,7 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
                 <p class="bad" role="alert">{ ui.say(Word::SearchBrokeOff) }</p>
             }
             { buttons(ui, answer) }
-            if let Some(report) = report.filter(|_| *is_done || found.is_some()) {
+            if let Some(report) = report.filter(|report| if found.is_some() { is_found_in_whole_level(report) } else { *is_done }) {
                 { covered(ui, asked, report, *goes_on) }
             }
             if let Some(report) = report.filter(|report| has_grid(report)) {
@@ -130,6 +130,11 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
             }
         </>
     }
+}
+
+/// Whether "Tried" is true of what was found. It isn't after a stop halfway through a level, nor of a random run.
+fn is_found_in_whole_level(report: &Report) -> bool {
+    report.levels.last().is_some_and(|level| level.is_done && level.faults > 0 && level.tally.broken > 0)
 }
 
 /// Whether the squares say something: a random run belongs to none of them.
