@@ -222,6 +222,8 @@ fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
     browser.press(&[key::ENTER])?;
     browser.wait_for("const first = document.querySelector('input[name=promise]'); first?.focus(); return !!first")?;
     browser.press(&[key::DOWN; 6])?;
+    // Tab passes over the field until it is drawn.
+    browser.wait_for("return document.querySelector('input[name=own]').checkVisibility()")?;
     browser.press(&[key::TAB])?;
     browser.wait_for("return document.activeElement.name === 'own'")?;
     browser.js("document.activeElement.select()")?;
