@@ -16,7 +16,7 @@ use kafka_playground::kafka::record::{Closed, Record, RecordBatch, TopicPartitio
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{Runner, STEPS, run};
-use kafka_playground::lab::why::{Question, why};
+use kafka_playground::lab::why::{CauseStep, Question, What, why};
 use kafka_playground::scene::summary::{Summary, outage};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
@@ -676,6 +676,34 @@ fn what_became_of_a_clients_requests_is_known() {
         "a client closes the connection when it has waited long enough"
     );
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
+}
+
+// Why: a client that has lost a connection may close its others before it sends again. When it does is a race, and must not change the
+// reason that a test's report gives.
+#[test]
+fn a_batch_that_comes_again_is_known_although_its_client_was_gone_in_between() {
+    let reasons = |closes_in_between: bool| {
+        let mut server = Server::new();
+        server.give("on Produce orders-0 lose response");
+        server.connect(1, "checkout", 2);
+        server.connect(2, "checkout", 1);
+        server.request(2, 1, produce(-1, &["a"]));
+        server.run(SECOND);
+        assert_eq!(server.told(), "2:closed");
+        if closes_in_between {
+            server.close(1);
+        }
+        server.connect(3, "checkout", 1);
+        server.request(3, 1, produce(-1, &["a"]));
+        server.run(SECOND);
+        let lab = server.opened();
+        let again = lab.all_facts().iter().rposition(|entry| matches!(entry.fact, Fact::Appended { .. })).expect("it is stored again");
+        let fact = |step: CauseStep| if let What::Fact(entry) = step.what { Some(entry.fact.clone()) } else { None };
+        why(&lab, &Question::Fact(again as u64)).into_iter().filter_map(fact).collect::<Vec<_>>()
+    };
+    let stayed = reasons(false);
+    assert!(matches!(stayed[..], [Fact::FaultInjected { .. }, Fact::BatchRetried { .. }, Fact::Appended { .. }]), "{stayed:?}");
+    assert_eq!(reasons(true), stayed);
 }
 
 // Why: a group's members must be found among the clients, although nothing in a fetch says for whom it reads.

@@ -16,7 +16,7 @@ use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use serde::{Deserialize, Serialize};
 
 /// To be increased whenever a type of the state changes. `tests/stored.rs` notices.
-const VERSION: u8 = 5;
+const VERSION: u8 = 6;
 /// The most bytes that a text may unpack to: a short link can't fill the memory.
 const MOST: usize = 256 << 20;
 /// Half as small again would take ten times as long.

@@ -121,7 +121,8 @@ impl Cluster {
         let node = self.client_node(&name);
         if !self.is_up(node) {
             self.network.set_outside(node, true);
-            self.clients.insert(node, ClientNode::Outside(OutsideNode::new(name, self.now)));
+            let outside = OutsideNode::new(name, self.now, self.outside_client(node));
+            self.clients.insert(node, ClientNode::Outside(outside));
             self.start(node);
         }
         if let Some((outside, library)) = self.outside_mut(node).zip(library) {

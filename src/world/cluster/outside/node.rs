@@ -37,6 +37,8 @@ pub struct OutsideNode {
     pub group: Option<Rc<str>>,
     /// What each of its members of that group was assigned: several programs can have the same client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
+    /// Batches that failed, by their checksums: it may send them again.
+    failed: SortedMap<TopicPartition, Vec<(u32, Trouble)>>,
 }
 
 /// What became of the writes to a partition.
@@ -49,8 +51,6 @@ pub struct Write {
     pub open: u32,
     /// The latest answer.
     pub answer: Option<Answered>,
-    /// Batches that failed, by their checksums: it may send them again.
-    failed: Vec<(u32, Trouble)>,
 }
 
 /// How a request to write ended.
@@ -92,7 +92,8 @@ pub struct Read {
 }
 
 impl OutsideNode {
-    pub(super) fn new(name: Rc<str>, now: Micros) -> OutsideNode {
+    /// `before` had this name until it closed its last connection. That may be the same program, which now sends again what failed.
+    pub(super) fn new(name: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
         OutsideNode {
             name,
             library: None,
@@ -103,6 +104,7 @@ impl OutsideNode {
             reads: SortedMap::new(),
             group: None,
             members: SortedMap::new(),
+            failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
         }
     }
 
@@ -156,15 +158,17 @@ impl OutsideNode {
         if !self.writes.contains_key(partition) && self.writes.len() >= MOST_PARTITIONS {
             return told;
         }
-        let new = Write { acks, waits_since: None, open: 0, answer: None, failed: Vec::new() };
+        let new = Write { acks, waits_since: None, open: 0, answer: None };
         let write = self.writes.entry(partition.clone()).or_insert(new);
         write.acks = acks;
         if acks != 0 {
             write.open += 1;
             write.waits_since.get_or_insert(now);
         }
-        if let Some(again) = write.failed.iter().position(|(crc, _)| Some(*crc) == checksum(batch)) {
-            let (_, trouble) = write.failed.remove(again);
+        if let Some(failed) = self.failed.get_mut(partition)
+            && let Some(again) = failed.iter().position(|(crc, _)| Some(*crc) == checksum(batch))
+        {
+            let (_, trouble) = failed.remove(again);
             told.push(Fact::BatchRetried { partition: partition.clone(), records, error: trouble.error() });
         }
         told
@@ -245,9 +249,12 @@ impl OutsideNode {
         if !trouble.error().is_retriable() {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
         } else if let Some(crc) = checksum(batch) {
-            write.failed.push((crc, trouble));
-            let excess = write.failed.len().saturating_sub(MOST_FAILED);
-            write.failed.drain(..excess);
+            let failed = self.failed.entry(partition.clone()).or_default();
+            failed.push((crc, trouble));
+            failed.drain(..failed.len().saturating_sub(MOST_FAILED));
+            if self.failed.len() > MOST_PARTITIONS {
+                self.failed.retain(|partition, _| self.writes.contains_key(partition));
+            }
         }
     }
 
