@@ -22,11 +22,11 @@ use crate::app::ui::Ui;
 use crate::app::ui::open::Open;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::is_act;
 use kafka_playground::lab::player::{LineError, Player};
 use kafka_playground::lab::review::{Review, promises};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::twin::Twin;
+use kafka_playground::lab::{Prefix, is_act};
 use kafka_playground::scene::layout::{Fold, Layout};
 use kafka_playground::scene::read::ViewOptions;
 use kafka_playground::scene::view::ClusterView;
@@ -65,7 +65,7 @@ pub(crate) struct RunView {
     /// The playhead was moved by other means than time since the panels last looked.
     pub(crate) has_moved: bool,
     /// How the run went that ended here, after its last command.
-    review: Option<(Rc<Command>, Micros, Rc<Review>)>,
+    review: Option<(Prefix, Micros, Rc<Review>)>,
 }
 
 /// What panels lay over a run. Each renews its own whenever it looks at the run.
@@ -120,13 +120,16 @@ impl RunView {
     pub(crate) fn review(&mut self) -> Option<Rc<Review>> {
         let player = &self.session.borrow().player;
         let lab = &player.lab;
-        let last = lab.commands().last().filter(|_| !promises(lab.commands()).is_empty())?;
-        let is_known = self.review.as_ref().is_some_and(|(known, end, _)| Rc::ptr_eq(known, &last.command) && *end == lab.end_at());
+        if promises(lab.commands()).is_empty() {
+            return None;
+        }
+        let commands = Prefix::of(lab.commands());
+        let is_known = self.review.as_ref().is_some_and(|(known, end, _)| *known == commands && *end == lab.end_at());
         if !is_known {
             if lab.is_followed() || (player.playing && !lab.is_in_past()) {
                 return None;
             }
-            self.review = Some((last.command.clone(), lab.end_at(), Rc::new(lab.review())));
+            self.review = Some((commands, lab.end_at(), Rc::new(lab.review())));
         }
         self.review.as_ref().map(|(.., review)| review.clone())
     }

@@ -1,11 +1,9 @@
 //! Looks ahead: runs a copy of the world on from the playhead, to learn when something happens if nobody acts.
 
-use super::{Lab, Replay};
+use super::{Lab, Prefix, Replay};
 use crate::sim::{Micros, SECOND};
 use crate::world::World;
-use crate::world::command::Command;
 use crate::world::trace::Entry;
-use std::rc::Rc;
 
 /// What takes longer than this counts as never; Kafka's longest timers that matter here take five minutes.
 const HORIZON: Micros = 600 * SECOND;
@@ -23,8 +21,8 @@ struct Scout {
     at: Replay,
     /// The playhead's position when the world was copied.
     from: u64,
-    /// The last command of the run that was copied. After another one, everything may happen differently.
-    last: Option<Rc<Command>>,
+    /// The commands of the run that was copied. After another one, everything may happen differently.
+    commands: Prefix,
     is_there: bool,
 }
 
@@ -41,15 +39,11 @@ impl Lookahead {
     /// Looks on for at most `steps` steps; true if that told anything new.
     pub fn look(&mut self, lab: &Lab, steps: usize) -> bool {
         let playhead = lab.at.position();
-        let last = lab.commands().last().map(|recorded| &recorded.command);
-        let is_same_run = |scout: &Scout| match (&scout.last, last) {
-            (Some(before), Some(now)) => Rc::ptr_eq(before, now),
-            (before, now) => before.is_none() && now.is_none(),
-        };
+        let commands = Prefix::of(lab.commands());
         let is_ahead = |scout: &Scout| scout.from <= playhead && playhead < scout.at.position() + u64::from(!scout.is_there);
-        let scout = match self.scout.take().filter(|scout| is_same_run(scout) && is_ahead(scout)) {
+        let scout = match self.scout.take().filter(|scout| scout.commands == commands && is_ahead(scout)) {
             Some(scout) => self.scout.insert(scout),
-            None => self.scout.insert(Scout { at: lab.at.clone(), from: playhead, last: last.cloned(), is_there: false }),
+            None => self.scout.insert(Scout { at: lab.at.clone(), from: playhead, commands, is_there: false }),
         };
         let before = scout.at.position();
         for _ in 0..steps {

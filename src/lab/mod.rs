@@ -14,6 +14,7 @@ pub mod lookahead;
 pub mod messages;
 pub mod pair;
 pub mod player;
+mod prefix;
 pub mod review;
 pub mod routine;
 pub mod runner;
@@ -23,6 +24,7 @@ pub mod twin;
 pub mod what_if;
 pub mod why;
 
+pub use prefix::Prefix;
 pub use scenario::{is_whole, scenario_of, titled};
 
 use crate::sim::{EPOCH, Micros, NodeId};

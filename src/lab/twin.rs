@@ -3,7 +3,7 @@
 use super::change::Change;
 use super::comparison::{Comparison, Heard};
 use super::group_protocol::GroupProtocol;
-use super::{Lab, Recorded};
+use super::{Lab, Prefix, Recorded};
 use crate::sim::Micros;
 use crate::world::apply::CommandId;
 use crate::world::command::Command;
@@ -35,9 +35,8 @@ pub struct Twin {
     pub changed: [Vec<u64>; 2],
     /// The first command that the change is about, by its index.
     first: usize,
-    /// How many of the run's commands were given, and the last of them.
-    given: usize,
-    last: Option<Rc<Command>>,
+    /// The run's commands that were given.
+    given: Prefix,
     /// A command of the set-up without its answer: the next one began with that.
     awaited: Option<CommandId>,
     /// The set-up took longer here than in the run.
@@ -51,12 +50,12 @@ impl Twin {
         let first = change.first(&run.commands()[..run.applied()])?;
         let knows = run.world().created.as_ref().is_some_and(|cluster| cluster.profile.has_consumer_protocol());
         let is_unknown = matches!(change, Change::Protocol { protocol: GroupProtocol::Consumer(_), .. }) && !knows;
-        let last = first.checked_sub(1).and_then(|last| run.commands().get(last)).map(|recorded| recorded.command.clone());
+        let given = Prefix::of(&run.commands()[..first]);
         let mut lab = run.clone();
         lab.seek_command(first);
         lab.branch();
         let stopped = is_unknown.then_some(Stopped::Unknown);
-        Some(Twin { change, lab, stopped, changed: Default::default(), first, given: first, last, awaited: None, is_late: false, steps: 0 })
+        Some(Twin { change, lab, stopped, changed: Default::default(), first, given, awaited: None, is_late: false, steps: 0 })
     }
 
     /// The whole of it at once, up to the run's playhead.
@@ -73,7 +72,7 @@ impl Twin {
 
     /// Whether it was given all commands that the run has had.
     pub fn has_all(&self, run: &Lab) -> bool {
-        self.repeats(run) && self.given >= run.applied()
+        self.repeats(run) && self.given.count() >= run.applied()
     }
 
     /// Whether it has come to the run's playhead.
@@ -102,9 +101,9 @@ impl Twin {
                 break;
             }
             self.awaited = self.awaited.filter(|id| self.lab.take_answer(*id).is_none() && !self.has_just_started());
-            let next = run.commands().get(self.given).filter(|_| self.given < run.applied() && self.awaited.is_none());
+            let next = run.commands().get(self.given.count()).filter(|_| self.given.count() < run.applied() && self.awaited.is_none());
             match next {
-                Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.give(recorded, run.opening()),
+                Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.give(run, recorded),
                 // What is due at the playhead itself may still have to wait for a command.
                 None if self.lab.world().next_at().is_none_or(|next| next >= now) => {
                     self.lab.idle_to(now);
@@ -124,29 +123,24 @@ impl Twin {
     /// Whether the brokers of a new ZooKeeper cluster know each other. `cluster` answers seconds later, and the run's commands would pile up.
     fn has_just_started(&self) -> bool {
         let world = self.lab.world();
-        self.given == 1
+        self.given.count() == 1
             && world.zookeeper.is_some()
             && world.brokers.values().all(|broker| broker.image.brokers.len() == world.brokers.len())
     }
 
     /// Whether the commands given so far are still those of the run.
     pub(super) fn repeats(&self, run: &Lab) -> bool {
-        let last = self.given.checked_sub(1).and_then(|last| run.commands().get(last)).map(|recorded| &recorded.command);
-        let is_same = match (&self.last, last) {
-            (Some(given), Some(last)) => Rc::ptr_eq(given, last),
-            (given, last) => given.is_none() && last.is_none(),
-        };
-        let is_in_time = || run.commands().get(self.given).is_none_or(|next| next.when.at >= self.lab.end_at());
-        is_same && (self.is_late || self.awaited.is_some() || is_in_time())
+        let is_in_time = || run.commands().get(self.given.count()).is_none_or(|next| next.when.at >= self.lab.end_at());
+        self.given.begins(run.commands()) && (self.is_late || self.awaited.is_some() || is_in_time())
     }
 
-    /// Gives the next command; the first `opening` ones of the run set the scene up.
-    fn give(&mut self, recorded: &Recorded, opening: usize) {
-        let command = &recorded.command;
-        let sets_up = self.given < opening;
+    /// Gives the run's next command.
+    fn give(&mut self, run: &Lab, recorded: &Recorded) {
+        let (command, index) = (&recorded.command, self.given.count());
+        let sets_up = index < run.opening();
         self.lab.idle_to(recorded.when.at);
         self.is_late = self.lab.now() > recorded.when.at;
-        let is_concerned = self.given == self.first || !self.change.is_single();
+        let is_concerned = index == self.first || !self.change.is_single();
         let other = if is_concerned { self.change.of(command) } else { Ok(Some(command.clone())) };
         if let Command::Outside(_) = **command {
             self.stopped = Some(Stopped::Outside);
@@ -171,12 +165,11 @@ impl Twin {
         }
         // What clients do isn't waited for: the run's instants count.
         let makes_cluster = matches!(**command, Command::Cluster(_) | Command::Broker { .. } | Command::Topic { .. });
-        self.given += 1;
-        self.awaited = self.awaited.filter(|_| makes_cluster && self.given < opening);
+        self.given = Prefix::of(&run.commands()[..=index]);
+        self.awaited = self.awaited.filter(|_| makes_cluster && self.given.count() < run.opening());
         if sets_up {
             // Nobody did it in the run, so nobody does it here.
             self.lab.prepared(self.lab.commands().len());
         }
-        self.last = Some(command.clone());
     }
 }

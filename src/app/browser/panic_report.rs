@@ -3,11 +3,10 @@
 
 use crate::app::browser::storage;
 use kafka_playground::lab::player::Player;
-use kafka_playground::lab::{Recorded, scenario_of};
+use kafka_playground::lab::{Prefix, Recorded, scenario_of};
 use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::world::command::When;
 use std::cell::{Cell, RefCell};
-use std::rc::Rc;
 use wasm_bindgen::prelude::*;
 
 /// How far the replay goes beyond the playhead. A frame lasts at most a tenth of a second, and time runs at most a hundred times as fast.
@@ -35,8 +34,7 @@ pub(crate) fn remember(player: &Player) {
     LAST.with_borrow_mut(|last| {
         // Real clients give hundreds of commands a second.
         let known = last.commands.len().min(commands.len());
-        let ends = last.commands[..known].last().zip(commands[..known].last());
-        if ends.is_some_and(|(a, b)| !Rc::ptr_eq(&a.command, &b.command)) {
+        if !Prefix::of(&last.commands[..known]).begins(commands) {
             last.commands.clear();
         }
         last.commands.truncate(known);

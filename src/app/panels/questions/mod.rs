@@ -21,9 +21,9 @@ use crate::app::ui::set_if_changed;
 pub(crate) use acts::open;
 use foot::Foot;
 use kafka_playground::kafka::record::TopicPartition;
-use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{CauseStep, Question as Cause, why};
+use kafka_playground::lab::{Lab, Prefix};
 use kafka_playground::question::index::{self, Entry, Section, titles};
 use kafka_playground::question::{Choice, Question, QuestionError, Run, Texts, Thing};
 use kafka_playground::text::{Lang, Rich, question_decided, question_of};
@@ -503,9 +503,7 @@ impl OpenQuestion {
 
 /// Whether a lab still has the run that was recorded; time may have gone on since.
 fn is_same_run(lab: &Lab, recorded: &Lab) -> bool {
-    let (commands, known) = (lab.commands(), recorded.commands());
-    let is_same = commands.iter().zip(known).all(|(one, other)| Rc::ptr_eq(&one.command, &other.command));
-    is_same && commands.len() == known.len() && lab.end_at() >= recorded.end_at()
+    Prefix::of(lab.commands()) == Prefix::of(recorded.commands()) && lab.end_at() >= recorded.end_at()
 }
 
 fn steps(lang: Lang, lab: &Lab) -> Vec<Line> {
