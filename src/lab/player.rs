@@ -19,7 +19,7 @@ pub const SLOWEST: Rate = REAL_TIME / 1_000;
 /// The fastest.
 pub const FASTEST: Rate = REAL_TIME * 100;
 /// At most so much real time passes in one frame: what a hidden tab missed is not caught up.
-const LONGEST_FRAME: Micros = SECOND / 10;
+pub const LONGEST_FRAME: Micros = SECOND / 10;
 /// At most so many steps are done in one frame, so that the page stays quick.
 const FRAME_STEPS: usize = 20_000;
 

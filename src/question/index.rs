@@ -65,7 +65,7 @@ impl Section {
     }
 
     pub fn title(&self, lang: Lang) -> &str {
-        &self.title[usize::from(lang == Lang::Ko)]
+        lang.of(&self.title)
     }
 }
 
@@ -76,7 +76,7 @@ impl Entry {
     }
 
     pub fn title(&self, lang: Lang) -> &str {
-        &self.title[usize::from(lang == Lang::Ko)]
+        lang.of(&self.title)
     }
 }
 

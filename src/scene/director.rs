@@ -6,7 +6,7 @@ use super::theme::HOP;
 use crate::kafka::fact::{Fact, Kind};
 use crate::lab::Lab;
 use crate::lab::lookahead::Lookahead;
-use crate::lab::player::{FASTEST, Player, REAL_TIME, Rate, SLOWEST};
+use crate::lab::player::{FASTEST, LONGEST_FRAME, Player, REAL_TIME, Rate, SLOWEST};
 use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::trace::Entry;
@@ -79,8 +79,6 @@ const READING: Rate = SLOWEST;
 const DOUBLING: Micros = 70_000;
 /// Rate changes in one frame; after that, the rest of the frame runs at the present rate.
 const LOOKS: usize = 256;
-/// The most real time that one frame may advance.
-const LONGEST_FRAME: Micros = 100_000;
 
 /// Remembers its present rate, so that it changes smoothly, and which recent fact the viewer is still taking in.
 #[derive(Clone, Debug)]

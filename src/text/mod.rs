@@ -80,10 +80,15 @@ impl Lang {
         self.pick("EN", "한국어")
     }
 
-    pub const fn pick(self, en: &'static str, ko: &'static str) -> &'static str {
+    pub const fn pick<T: Copy>(self, en: T, ko: T) -> T {
         match self {
             Lang::En => en,
             Lang::Ko => ko,
         }
+    }
+
+    /// Picks from a text that is kept in English and Korean.
+    pub fn of(self, [en, ko]: &[String; 2]) -> &str {
+        self.pick(en.as_str(), ko)
     }
 }

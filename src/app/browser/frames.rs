@@ -1,14 +1,12 @@
 //! The browser's frames: they come one after another until nobody needs them.
 
+use kafka_playground::lab::player::LONGEST_FRAME;
 use std::cell::Cell;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::Window;
 use yew::Callback;
-
-/// At most so much real time counts for one frame, in microseconds: what a hidden tab missed isn't made up for.
-const LONGEST: f64 = 100_000.0;
 
 /// How many milliseconds of a frame the work of the background may take.
 const SPARE: f64 = 7.0;
@@ -44,7 +42,7 @@ impl Frames {
         let closure = Closure::new(move |at: f64| {
             came.handle.set(None);
             let last = came.last.replace(Some(at));
-            on_frame.emit(last.map_or(0.0, |last| ((at - last) * 1_000.0).clamp(0.0, LONGEST)) as i64);
+            on_frame.emit(last.map_or(0.0, |last| ((at - last) * 1_000.0).clamp(0.0, LONGEST_FRAME as f64)) as i64);
         });
         Some(Frames { window: web_sys::window()?, asked, closure })
     }

@@ -225,7 +225,7 @@ impl SearchState {
         let (lang, run) = (screen.ui.lang, &mut screen.run);
         let mut form = FormView::default();
         if is_open && self.search.is_none() {
-            let refused = self.refused.as_ref().map(|why| why[usize::from(lang == Lang::Ko)].clone().into());
+            let refused = self.refused.as_ref().map(|why| lang.of(why).to_owned().into());
             form = FormView::new(run.session.borrow().player.lab.world(), &self.asked, refused, self.price.clone());
         }
         run.overlay.rings.clone_from(&form.nodes);

@@ -215,7 +215,7 @@ impl Run {
             (None, Source::Simulation { at, .. }, None) => simulated(lang, &branched_at(lang, at - EPOCH)),
             (None, Source::Live { address }, _) => Rich::plain(address),
             (None, Source::Opening, _) => Rich::plain(Word::OpeningScene.of(lang)),
-            (None, Source::Question { title, .. }, _) => Rich::plain(&title[usize::from(lang == Lang::Ko)]),
+            (None, Source::Question { title, .. }, _) => Rich::plain(lang.of(title)),
             (None, Source::File(name), _) => Rich::plain(name),
             (None, Source::Link, _) if !self.linked.0.is_empty() => Rich::plain(&self.linked.0),
             (None, Source::Link, _) => Rich::plain(Word::FromLink.of(lang)),

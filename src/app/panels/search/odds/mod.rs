@@ -180,7 +180,7 @@ impl OddsState {
                 plan: self.plan.clone(),
                 events: [Event::RollingRestart].into_iter().chain(racks).collect(),
                 senders: names(world),
-                refused: self.refused.as_ref().map(|why| why[usize::from(lang == Lang::Ko)].clone().into()),
+                refused: self.refused.as_ref().map(|why| lang.of(why).to_owned().into()),
                 answer: self.begun.as_ref().map(Begun::answer),
             }
         };
