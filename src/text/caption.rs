@@ -392,7 +392,7 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                 false => ("No packets pass between %0 and %1.", "%0|과 %1 사이의 패킷이 막혔습니다."),
             };
             told(
-                [en, "Nobody is told of a cut: others notice when a timeout ends."],
+                [en, "No node is notified of a cut: it shows when a timeout ends."],
                 [ko, "링크가 끊겨도 알림은 없습니다. 타임아웃이 나야 알 수 있습니다."],
                 &[Name(from), Name(to)],
             )

@@ -54,7 +54,9 @@ fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
         let args = [Arg::Code(key), Arg::Code(&format!("acks={acks}"))];
         return say(lang, "send key %0 with %1", "키가 %0인 레코드를 %1|로 보냄", &args);
     }
-    say(lang, "%0", "%0", &[Arg::Code(command)])
+    // Other commands begin with a verb: "You kill 1".
+    let (en, ko) = if matches!(command, Command::On { .. } | Command::After { .. }) { ("schedule %0", "%0 예약") } else { ("%0", "%0") };
+    say(lang, en, ko, &[Arg::Code(command)])
 }
 
 /// What a chain knows of a fact besides the fact itself.

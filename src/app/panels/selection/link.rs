@@ -120,7 +120,7 @@ pub(super) fn panel(ui: &Ui, panel: &LinkPanel) -> Html {
             </dl>
             <h3>{ ui.say(Word::WhatCanHappen) }</h3>
             <ul class="actions">{ for faults(panel).into_iter().map(|fault| fault.row(ui)) }</ul>
-            <div class="note"><b>{ ui.say(Word::NobodyIsTold) }</b><p>{ ui.say(Word::NobodyIsToldWhy) }</p></div>
+            <div class="note"><b>{ ui.say(Word::CutIsSilent) }</b><p>{ ui.say(Word::CutIsSilentWhy) }</p></div>
         </>
     }
 }
