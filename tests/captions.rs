@@ -19,6 +19,7 @@ use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, Outside};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::thread;
 
 const RUNS: u64 = 1_000;
 /// Steps per run, all with faults.
@@ -312,11 +313,11 @@ fn opened([cluster, topic]: [&str; 2]) -> Lab {
     lab
 }
 
-#[test]
-fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
+/// Reads all sentences of these runs. Returns of each phrase whether it was said, and the sentences that were false.
+fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<String>) {
     let clusters: Vec<Lab> = CLUSTERS.iter().map(|cluster| opened(*cluster)).collect();
     let (mut heard, mut false_ones) = (BTreeMap::new(), Vec::new());
-    for seed in 0..RUNS {
+    for seed in seeds {
         let (mut lab, mut witness) = (clusters[seed as usize % clusters.len()].clone(), Witness::default());
         let mut rng = Rng::stream(seed, "captions");
         witness.follow(&lab);
@@ -363,6 +364,18 @@ fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
                 break;
             }
         }
+    }
+    (heard, false_ones)
+}
+
+#[test]
+fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let shares: Vec<_> = (0..cores).map(|core| thread::spawn(move || read((core as u64..RUNS).step_by(cores)))).collect();
+    let (mut heard, mut false_ones) = (BTreeMap::<_, bool>::new(), Vec::new());
+    for (phrases, wrong) in shares.into_iter().map(|share| share.join().expect("no run panics")) {
+        phrases.into_iter().for_each(|(phrase, is_said)| *heard.entry(phrase).or_default() |= is_said);
+        false_ones.extend(wrong);
     }
     let first: Vec<&String> = false_ones.iter().take(10).collect();
     assert!(false_ones.is_empty(), "{} runs say something false: {first:#?}", false_ones.len());
