@@ -15,6 +15,9 @@ use std::hash::{Hash, Hasher};
 /// Virtual time in microseconds: an instant or a duration.
 pub type Micros = i64;
 
+/// A list that is mostly short and lasts for one event. It needs no allocation, which takes a tenth of an event's time.
+pub type Few<T> = smallvec::SmallVec<[T; 4]>;
+
 pub const MILLISECOND: Micros = 1_000;
 pub const SECOND: Micros = 1_000_000;
 

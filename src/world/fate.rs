@@ -199,6 +199,11 @@ impl RecordSet {
     }
 
     fn add(&mut self, epoch: i32, from: i64, to: i64) {
+        // Most records follow those before them.
+        if let Some(last) = self.0.last_mut().filter(|last| last.epoch == epoch && (last.from..=last.to).contains(&from)) {
+            last.to = last.to.max(to);
+            return;
+        }
         let mut new = OffsetRange { epoch, from, to };
         let first = self.0.partition_point(|s| (s.epoch, s.to) < (epoch, from));
         let touched = self.0[first..].iter().take_while(|s| s.epoch == epoch && s.from <= to).count();

@@ -193,7 +193,8 @@ impl World {
                 answers.hear(&entry.fact);
                 later.hear(cluster, entry);
             }
-            facts.append(entries);
+            // Mostly the earlier ones have been taken, and nothing has to be copied.
+            if facts.is_empty() { std::mem::swap(facts, entries) } else { facts.append(entries) }
         })
     }
 

@@ -7,8 +7,8 @@ use crate::kafka::errors::ErrorCode;
 use crate::kafka::fetch_session::{CachedPartition, FetchSession};
 use crate::kafka::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, Request, Response};
 use crate::kafka::record::TopicPartition;
-use crate::sim::Micros;
 use crate::sim::network::Ticket;
+use crate::sim::{Few, Micros};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -67,7 +67,7 @@ impl Broker {
         out: &mut Effects,
     ) -> Vec<FetchedPartition> {
         let stale = self.image.brokers.get(&follower.id).is_some_and(|b| follower.epoch != -1 && b.epoch > follower.epoch);
-        let (mut answer, mut moved) = (Vec::new(), Vec::new());
+        let (mut answer, mut moved) = (Vec::new(), Few::new());
         self.visit_replicas(session, |broker, cached, replica| {
             let news = broker.news(fetch, cached, replica.as_deref());
             let p = &cached.asked;
@@ -176,7 +176,7 @@ impl Broker {
             let cached = self.fetch_sessions.get(&ticket.connection).and_then(|session| session.partition(partition));
             cached.zip(delayed.fetch()).is_some_and(|(cached, fetch)| has_news(replica, fetch, &cached.asked))
         });
-        for ticket in with_news.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
+        for ticket in with_news.map(|(ticket, _)| *ticket).collect::<Few<_>>() {
             self.try_fetch(ticket, false, out);
         }
     }

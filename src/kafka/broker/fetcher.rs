@@ -11,7 +11,7 @@ use crate::kafka::log::FlushPolicy;
 use crate::kafka::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, OffsetQuery, Request, Response};
 use crate::kafka::record::{TopicPartition, is_internal};
 use crate::kafka::timer::BrokerTimer;
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Few, Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -114,7 +114,7 @@ impl Broker {
         let mut session = std::mem::take(&mut fetcher.session);
         match &reply.result {
             Ok(Response::Fetch(answer)) => {
-                let mut with_news = Vec::new();
+                let mut with_news = Few::new();
                 let mut replicas = std::mem::take(&mut self.replicas);
                 for fetched in answer {
                     let Some(asked) = session.partition(&fetched.partition) else { continue };

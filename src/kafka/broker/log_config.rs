@@ -6,7 +6,7 @@ use crate::kafka::log::FlushPolicy;
 use crate::kafka::log::cleaner::Compaction;
 use crate::kafka::log::retention::Retention;
 use crate::kafka::metadata::{ConfigResource, ConfigurationsImage};
-use crate::kafka::record::Topic;
+use crate::kafka::record::{Topic, compare_topics};
 use crate::sim::{Micros, SortedMap};
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
@@ -42,7 +42,7 @@ impl Broker {
         if !Rc::ptr_eq(&self.log_configs.of, &self.image.configs) {
             self.log_configs = LogConfigs { of: self.image.configs.clone(), topics: SortedMap::new() };
         }
-        if let Some(config) = self.log_configs.topics.get(topic) {
+        if let Some(config) = self.log_configs.topics.get_by(|known| compare_topics(known, topic)) {
             return *config;
         }
         let config = self.read_log_config(topic);

@@ -9,7 +9,7 @@ use crate::kafka::protocol::transaction::TransactionResponse;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::{BatchKind, RecordBatch, Records, Topic, TopicId, TopicPartition, is_internal};
 use crate::sim::network::Ticket;
-use crate::sim::{Micros, NodeId};
+use crate::sim::{Few, Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -140,9 +140,9 @@ impl Broker {
         let leader_epoch = replica.leader_epoch;
         let written = RecordBatch { base_offset, last_offset, leader_epoch, ..batch.clone() };
         replica.log.append_and_flush(Rc::new(written), config.flush);
-        let records = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
-        let client = client.filter(|_| matches!(batch.records, Records::Sent(_)));
         if !is_internal(&partition.topic) {
+            let ids: Few<_> = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
+            let (records, client) = (ids[..].into(), client.filter(|_| matches!(batch.records, Records::Sent(_))));
             let partition = partition.clone();
             out.fact(match batch.kind {
                 BatchKind::Commit | BatchKind::Abort => {
@@ -164,7 +164,7 @@ impl Broker {
 
     /// Completes the produce requests that were waiting for a partition.
     pub(super) fn check_produces(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
-        for ticket in self.replicas.get(partition).map(|replica| replica.waiting_produces.clone()).unwrap_or_default() {
+        for ticket in self.replicas.get(partition).map(|replica| Few::from_slice(&replica.waiting_produces)).unwrap_or_default() {
             if let Some(delayed) = self.produces.remove(&ticket) {
                 self.try_produce(ticket, delayed, out);
             }

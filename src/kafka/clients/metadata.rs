@@ -4,7 +4,7 @@ use crate::kafka::config::{Config, Scope};
 use crate::kafka::effect::{CallId, Channel, Effects, Reply};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::protocol::{Broken, MetadataResponse, PartitionMetadata, Request, Response};
-use crate::kafka::record::{Topic, TopicId, TopicPartition};
+use crate::kafka::record::{Topic, TopicId, TopicPartition, compare_topics};
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
@@ -143,7 +143,7 @@ impl ClientMetadata {
     }
 
     pub fn topic(&self, topic: &Topic) -> Option<&TopicView> {
-        self.topics.get(topic)
+        self.topics.get_by(|known| compare_topics(known, topic))
     }
 
     /// The error that the last response had for this topic.
@@ -153,7 +153,7 @@ impl ClientMetadata {
 
     pub fn partition(&self, partition: &TopicPartition) -> Option<&PartitionMetadata> {
         let index = usize::try_from(partition.partition).ok()?;
-        self.topics.get(&partition.topic)?.partitions.get(index)
+        self.topic(&partition.topic)?.partitions.get(index)
     }
 
     /// The leader and its epoch, if the client knows them.
@@ -163,7 +163,7 @@ impl ClientMetadata {
     }
 
     pub fn partition_count(&self, topic: &Topic) -> Option<i32> {
-        self.topics.get(topic).map(|view| view.partitions.len() as i32)
+        self.topic(topic).map(|view| view.partitions.len() as i32)
     }
 
     /// The number of partitions over all topics, which determines the size of the client's `HashMap` of them.
@@ -178,7 +178,7 @@ impl ClientMetadata {
     /// For each partition of a topic the known racks of its replicas.
     pub fn replica_racks(&self, topic: &Topic) -> Option<Vec<BTreeSet<Rc<str>>>> {
         let racks_of = |p: &PartitionMetadata| p.replicas.iter().filter_map(|id| self.racks.get(id).cloned()).collect();
-        Some(self.topics.get(topic)?.partitions.iter().map(racks_of).collect())
+        Some(self.topic(topic)?.partitions.iter().map(racks_of).collect())
     }
 
     /// The topics that it wants and knows. It also remembers others for a while, which no longer count (ConsumerCoordinator.MetadataSnapshot).

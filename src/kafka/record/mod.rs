@@ -77,9 +77,13 @@ impl PartialOrd for TopicPartition {
 
 impl Ord for TopicPartition {
     fn cmp(&self, other: &Self) -> Ordering {
-        let partitions = || self.partition.cmp(&other.partition);
-        if Rc::ptr_eq(&self.topic, &other.topic) { partitions() } else { self.topic.cmp(&other.topic).then_with(partitions) }
+        compare_topics(&self.topic, &other.topic).then_with(|| self.partition.cmp(&other.partition))
     }
+}
+
+/// The usual order of names, without looking at the letters of a shared one.
+pub fn compare_topics(one: &Topic, other: &Topic) -> Ordering {
+    if Rc::ptr_eq(one, other) { Ordering::Equal } else { one.cmp(other) }
 }
 
 impl fmt::Display for TopicPartition {

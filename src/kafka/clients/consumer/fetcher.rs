@@ -6,7 +6,7 @@ use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{FetchPartition, FetchRequest, FetchedPartition, OffsetQuery, Request, Response};
 use crate::kafka::record::{BatchKind, Record, TopicPartition};
-use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use crate::sim::{Few, MILLISECOND, Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -182,7 +182,7 @@ impl Consumer {
         let mut sooner = |at: Micros| next = Some(next.map_or(at, |n| n.min(at)));
         let mut resets: SortedMap<NodeId, Vec<(TopicPartition, i32, OffsetQuery)>> = SortedMap::new();
         let mut checks: SortedMap<NodeId, Vec<(TopicPartition, i32, i32)>> = SortedMap::new();
-        let mut fetches: SortedMap<NodeId, Vec<FetchPartition>> = SortedMap::new();
+        let mut fetches: SortedMap<NodeId, Few<FetchPartition>> = SortedMap::new();
         let (mut leaderless, mut failed) = (false, None);
         // With the consumer protocol nothing is fetched before the committed offsets of every partition are known
         // (`ApplicationEventProcessor.process(AsyncPollEvent)`). They may be pending in a transaction.

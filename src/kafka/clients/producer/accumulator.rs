@@ -4,7 +4,7 @@ use super::report::Try;
 use crate::kafka::clients::metadata::ClientMetadata;
 use crate::kafka::errors::Exception;
 use crate::kafka::record::{BATCH_HEADER_BYTES, BatchKind, NO_PRODUCER_ID, Record, RecordBatch, RecordId, TopicPartition};
-use crate::sim::{Micros, NodeId, SortedMap};
+use crate::sim::{Few, Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 
@@ -97,7 +97,7 @@ pub(super) fn sequence_after(sequence: i32, count: i64) -> i32 {
 #[derive(Default)]
 pub(super) struct Sendable {
     /// Leaders that something can be sent to now, in ascending order.
-    pub(super) leaders: Vec<NodeId>,
+    pub(super) leaders: Few<NodeId>,
     /// When something else will become sendable.
     pub(super) next_at: Option<Micros>,
     /// Whether a partition with queued batches has no leader.
@@ -271,7 +271,7 @@ impl Accumulator {
     }
 
     /// Partitions with queued batches that `node` leads.
-    pub(super) fn led_by(&self, node: NodeId, metadata: &ClientMetadata) -> Vec<TopicPartition> {
+    pub(super) fn led_by(&self, node: NodeId, metadata: &ClientMetadata) -> Few<TopicPartition> {
         let is_led = |partition: &TopicPartition| metadata.leader(partition).is_some_and(|(leader, _)| leader == node);
         self.queues.iter().filter(|(p, queue)| !queue.is_empty() && is_led(p)).map(|(p, _)| p.clone()).collect()
     }
