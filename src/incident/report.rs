@@ -185,7 +185,7 @@ impl Report {
             absences(incident, *id, past, &mut report.absences);
         }
         report.racks = racks(incident, &report.absences);
-        report.absences.sort_by_key(|absence| (-absence.span.length(), absence.broker));
+        report.absences.sort_by_cached_key(|absence| (-absence.span.length(), absence.broker));
         report.dark = dark(incident);
         report.handovers = handovers(incident);
         report
@@ -203,7 +203,7 @@ impl Report {
     pub fn failures(&self, until: Option<i64>) -> Vec<&Absence> {
         let mut failures: Vec<&Absence> = self.absences.iter().filter(|absence| absence.span.began.is_some()).collect();
         // Several can go in one millisecond. Who went last matters, and the log knows.
-        failures.sort_by_key(|absence| absence.span.began);
+        failures.sort_by_cached_key(|absence| absence.span.began);
         let Some(until) = until.or(failures.first().map(|absence| absence.span.from)) else { return failures };
         failures.retain(|absence| absence.span.from <= until);
         let mut from = until;
@@ -252,7 +252,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
 /// Partitions with the same times, to a tenth of a second, share a line; the longest comes first.
 fn grouped(mut found: Vec<(Span, Id)>) -> Vec<Outage> {
     let times = |span: &Span| (span.from, span.to / 100);
-    found.sort_by_key(|(span, id)| (times(span), *id));
+    found.sort_by_cached_key(|(span, id)| (times(span), *id));
     let mut outages: Vec<Outage> = Vec::new();
     for (span, id) in found {
         match outages.last_mut() {
@@ -260,7 +260,7 @@ fn grouped(mut found: Vec<(Span, Id)>) -> Vec<Outage> {
             _ => outages.push(Outage { partitions: vec![id], span }),
         }
     }
-    outages.sort_by_key(|outage| (-outage.span.length(), outage.span.from));
+    outages.sort_by_cached_key(|outage| (-outage.span.length(), outage.span.from));
     outages
 }
 
@@ -325,7 +325,7 @@ fn together(mut found: Vec<Election>) -> Vec<Election> {
         Risk::Unclean { from, to, all } => (0, !all, from, to),
         Risk::Crashed => (1, false, 0, 0),
     };
-    found.sort_by_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
+    found.sort_by_cached_key(|election| (rank(election), election.time, election.leader, election.partitions[0]));
     let mut elections: Vec<Election> = Vec::new();
     for election in found {
         match elections.last_mut() {

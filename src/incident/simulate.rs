@@ -69,7 +69,7 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
         incident.features.get("eligible.leader.replicas.version").and_then(|past| past.after(moments)).is_some_and(|level| *level > 0);
     let now = |(_, topic): &(u32, &Topic)| topic.exists_after(moments) && !is_internal(&topic.name) && !topic.partitions.is_empty();
     let mut topics: Vec<(u32, &Topic)> = (0..).zip(&incident.topics).filter(now).collect();
-    topics.sort_by_key(|(index, topic)| (Some(*index) != first, topic.partitions.len()));
+    topics.sort_by_cached_key(|(index, topic)| (Some(*index) != first, topic.partitions.len()));
     let (mut room, mut left_out, mut chosen) = (MOST_PARTITIONS, 0, Vec::new());
     for (index, topic) in topics {
         let partitions = partitions(topic, moments);
@@ -81,7 +81,7 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
         let configs = configs(incident, Scope::Topic, &Resource::Topic(topic.name.clone()), moments);
         chosen.push((index, paste::Topic { name: topic.name.clone(), count: None, configs, partitions }));
     }
-    chosen.sort_by_key(|(index, _)| *index);
+    chosen.sort_by_cached_key(|(index, _)| *index);
     paste.topics = chosen.into_iter().map(|(_, topic)| topic).collect();
     // A broker that was taken out of the cluster can still stand among the replicas.
     for id in paste.states().flat_map(|state| state.replicas.clone()).collect::<BTreeSet<i32>>() {
@@ -89,7 +89,7 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
             paste.brokers.push(paste::Broker { id, rack: None });
         }
     }
-    paste.brokers.sort_by_key(|broker| broker.id);
+    paste.brokers.sort_by_cached_key(|broker| broker.id);
     (paste, left_out)
 }
 

@@ -153,7 +153,7 @@ pub(super) fn parts(files: Vec<File>) -> Vec<Part> {
             Err(data) => parts.extend(Part::new(name, snapshot_end(&file.path), Data::Wire(data))),
         }
     }
-    parts.sort_by_key(|part| (part.snapshot.unwrap_or(part.base_offset), part.snapshot.is_some()));
+    parts.sort_by_cached_key(|part| (part.snapshot.unwrap_or(part.base_offset), part.snapshot.is_some()));
     parts
 }
 

@@ -85,7 +85,7 @@ pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
             }
         }
     }
-    steps.sort_by_key(|step| step.moment);
+    steps.sort_by_cached_key(|step| step.moment);
     steps
 }
 

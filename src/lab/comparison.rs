@@ -329,7 +329,7 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
         let repeats = is_changed && (entry.cause == Cause::Command || matches!(entry.fact, Fact::ConfigChanged { .. }));
         could_be_seen && !repeats
     });
-    all.sort_by_key(|(side, one)| (one.entry.at, *side, one.number));
+    all.sort_by_cached_key(|(side, one)| (one.entry.at, *side, one.number));
     let mut told: Vec<Difference> = Vec::new();
     let name = |entry: &Entry| <&'static str>::from(&entry.fact);
     for (side, Occurrence { number, entry, contrast, .. }) in all {

@@ -25,7 +25,7 @@ impl Review {
         let promises = if promises.is_empty() { &Promise::USUAL } else { promises };
         let report = account.report(world);
         let mut verdicts: Vec<Verdict> = promises.iter().map(|promise| promise.judge(&report, world)).collect();
-        verdicts.sort_by_key(|verdict| verdict.is_kept);
+        verdicts.sort_by_cached_key(|verdict| verdict.is_kept);
         Review { verdicts, report, in_vain: world.waits_in_vain().cloned().collect() }
     }
 

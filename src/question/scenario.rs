@@ -48,7 +48,7 @@ pub(super) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
         }
         if axes.len() > 2 { Err("found a third `{…}`, expected at most two that differ".into()) } else { Ok(String::new()) }
     })?;
-    axes.sort_by_key(|axis| Reverse(axis.values.len()));
+    axes.sort_by_cached_key(|axis| Reverse(axis.values.len()));
     Ok(axes)
 }
 

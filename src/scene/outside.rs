@@ -39,7 +39,7 @@ pub(super) fn read(world: &World) -> Outside {
     let all = world.outside().map(|(node, client)| (*node, client)).filter(has_card);
     let (there, mut ended): (Vec<_>, Vec<_>) = all.partition(is_there);
     ended.retain(|(_, client)| writes(client) || reads(client));
-    ended.sort_by_key(|(_, client)| -client.heard_at);
+    ended.sort_by_cached_key(|(_, client)| -client.heard_at);
     // A group waits for a member until its session ends.
     let is_missed = |client: &OutsideNode| client.members.keys().any(|member| session_ends_at(world, client, member).is_some());
     let ended = ended.into_iter().enumerate().filter(|(at, (_, client))| *at < ENDED || is_missed(client)).map(|(_, ended)| ended);
@@ -50,8 +50,8 @@ pub(super) fn read(world: &World) -> Outside {
     let others = writers.len().saturating_sub(CARDS);
     writers.truncate(CARDS);
     // In the order in which they came, so that none moves when another ends.
-    writers.sort_by_key(|(node, ..)| *node);
-    readers.sort_by_key(|(node, ..)| *node);
+    writers.sort_by_cached_key(|(node, ..)| *node);
+    readers.sort_by_cached_key(|(node, ..)| *node);
     Outside {
         writers: writers.into_iter().map(|(node, client, up)| Rc::new(writer(world, *node, client, *up))).collect(),
         others,
@@ -77,7 +77,7 @@ pub(super) fn session_ends_at(world: &World, client: &OutsideNode, member: &str)
 fn writer(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> OutsideView {
     let mut writes: Vec<WriteView> = client.writes.keys().map(|partition| write(world, node, client, partition)).collect();
     // Trouble comes first. Otherwise each has its place, whatever it gets.
-    writes.sort_by_key(|write| !write.is_trouble());
+    writes.sort_by_cached_key(|write| !write.is_trouble());
     writes.truncate(LISTED);
     OutsideView {
         node,

@@ -169,7 +169,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicView], options: &ViewOp
 fn topics(world: &World, image: &MetadataImage, memory: &Memory, options: &ViewOptions) -> Vec<TopicView> {
     let mut shown: Vec<_> = image.topics.iter().filter(|(name, _)| !is_internal(name)).collect();
     // In the order of their creation, so that none moves when another is added.
-    shown.sort_by_key(|(_, topic)| topic.id);
+    shown.sort_by_cached_key(|(_, topic)| topic.id);
     let with_cells = shown.iter().map(|(_, t)| t.partitions.len()).sum::<usize>() <= CELLS_UP_TO;
     shown
         .into_iter()
@@ -199,7 +199,7 @@ fn partition(
 ) -> PartitionView {
     // As they are assigned: the first one alive would lead next.
     let mut isr = registration.isr.clone();
-    isr.sort_by_key(|id| registration.replicas.iter().position(|replica| replica == id));
+    isr.sort_by_cached_key(|id| registration.replicas.iter().position(|replica| replica == id));
     let brokers: Vec<&Broker> =
         world.brokers.values().filter(|b| registration.replicas.contains(&b.id) || b.replicas.contains_key(partition)).collect();
     let end = brokers.iter().filter_map(|b| b.log(partition)).map(Log::end_offset).max().unwrap_or(0);
@@ -386,7 +386,7 @@ fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupV
     let read = |(name, (members, outside)): (Rc<str>, (Members, Vec<ConsumerView>))| Rc::new(group(world, &name, &members, outside));
     let mut all: Vec<Rc<GroupView>> = groups.into_iter().map(read).chain(share::groups(world, sharing)).collect();
     // Ordered by first member, so that a new group never moves the others.
-    all.sort_by_key(|group| group.members.first().map(|member| member.node));
+    all.sort_by_cached_key(|group| group.members.first().map(|member| member.node));
     all
 }
 
@@ -416,7 +416,7 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     let unread = if state == Some(GroupState::Empty) { unread(world, coordinator, name, members, &outside) } else { 0 };
     let outside = outside.into_iter().map(|member| ConsumerView { missing: missing.contains(&member.name), ..member });
     let mut members: Vec<ConsumerView> = members.iter().map(member).chain(outside).collect();
-    members.sort_by_key(|member| member.node);
+    members.sort_by_cached_key(|member| member.node);
     GroupView { state, generation: known.map_or(-1, |g| g.generation()), coordinator, members, missing, unread, name: name.clone() }
 }
 

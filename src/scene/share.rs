@@ -24,7 +24,7 @@ pub(super) fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Ve
 fn group(world: &World, name: Rc<str>, mut members: Vec<ConsumerView>) -> GroupView {
     let known = world.share_group(&name);
     let coordinator = world.coordinator(&name);
-    members.sort_by_key(|member| member.node);
+    members.sort_by_cached_key(|member| member.node);
     let state = match known.map(|group| group.members().is_empty()) {
         None => state_of_unknown(world, coordinator, members.iter().map(|member| member.node)),
         Some(true) => Some(GroupState::Empty),

@@ -301,7 +301,7 @@ impl SpaceTime {
         }
         // A slow message is seen in two stretches; the later one knows more of it.
         seen.messages.reverse();
-        seen.messages.sort_by_key(|message| (message.sent_at, message.id));
+        seen.messages.sort_by_cached_key(|message| (message.sent_at, message.id));
         seen.messages.dedup_by_key(|message| message.id);
 
         let brought: Vec<Option<usize>> = chain.iter().map(|moment| seen.brought(fact(moment)?)).collect();
@@ -395,7 +395,7 @@ fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartit
     nodes.extend(others);
     let is_server = |node: &NodeId| world.client(&world.name(*node)).is_none();
     let mut nodes: Vec<NodeId> = nodes.into_iter().collect();
-    nodes.sort_by_key(|node| (is_server(node), *node));
+    nodes.sort_by_cached_key(|node| (is_server(node), *node));
     nodes
 }
 

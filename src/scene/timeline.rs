@@ -357,7 +357,7 @@ impl Chronicle {
             (act.when.at, Mark::Command { line })
         });
         let mut marks: Vec<(Micros, Mark)> = self.marks.iter().map(|noted| noted.judged(ledger)).chain(given).collect();
-        marks.sort_by_key(|(at, _)| *at);
+        marks.sort_by_cached_key(|(at, _)| *at);
         let mut instants = Vec::new();
         let mut add = |at: Micros| {
             if at <= end_at {
@@ -494,6 +494,6 @@ fn thinned(marks: Vec<PlacedMark>) -> Vec<PlacedMark> {
             }
         }
     }
-    kept.sort_by_key(|m| m.at);
+    kept.sort_by_cached_key(|m| m.at);
     kept
 }

@@ -92,7 +92,7 @@ impl Instants {
                 at.push(change.after);
                 known = now;
             }
-            at.sort_by_key(|when| order(*when));
+            at.sort_by_cached_key(|when| order(*when));
             at.dedup();
             squares.extend(at.into_iter().map(|when| FaultAt { when, fault }));
         }

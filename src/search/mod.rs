@@ -486,6 +486,6 @@ fn world(scenario: &str) -> Result<World, SearchError> {
 
 /// Sorts squares by time, the first one last.
 fn in_order(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
-    squares.sort_by_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
+    squares.sort_by_cached_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
     squares
 }

@@ -39,7 +39,7 @@ pub(super) fn schedule(world: &World, faults: &[Rc<Fault>], meanwhile: &[Command
         let when = When { at: begin + instant(&mut rng, 2 * lasts), steps: None };
         strikes.push(Strike { when, fault, lasts: MILLISECOND * (1 + rng.up_to(2 * lasts / MILLISECOND)) });
     }
-    strikes.sort_by_key(|strike| order(strike.when));
+    strikes.sort_by_cached_key(|strike| order(strike.when));
     Schedule { meanwhile, strikes }
 }
 

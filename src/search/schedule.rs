@@ -82,7 +82,7 @@ impl Schedule {
         let mut with = |change: &dyn Fn(&mut Schedule)| {
             let mut schedule = self.clone();
             change(&mut schedule);
-            schedule.strikes.sort_by_key(|strike| order(strike.when));
+            schedule.strikes.sort_by_cached_key(|strike| order(strike.when));
             simpler.push(schedule);
         };
         for at in 0..self.strikes.len() {

@@ -131,7 +131,7 @@ impl Term {
             // Of "leader epoch" and "epoch" the longer one counts.
             found.extend(places.min_by_key(|(at, length)| (*at, usize::MAX - length)).map(|(at, length)| (at, at + length, *term)));
         }
-        found.sort_by_key(|(from, to, _)| (*from, usize::MAX - to));
+        found.sort_by_cached_key(|(from, to, _)| (*from, usize::MAX - to));
         let (mut pieces, mut done) = (Vec::new(), 0);
         for (from, to, term) in found {
             if from < done {

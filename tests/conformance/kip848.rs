@@ -50,7 +50,7 @@ fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Val
 fn assign(fact: &Value, assignor: ServerAssignor) -> (Value, Value) {
     let counts = fact["topics"].as_object().expect("partitions by topic");
     let mut ranked: Vec<&String> = counts.keys().collect();
-    ranked.sort_by_key(|id| halves(id));
+    ranked.sort_by_cached_key(|id| halves(id));
     let visited = java::hash_map_order(counts.iter().map(|(id, count)| (hash(id), (id, count))), java::DEFAULT_CAPACITY);
     let topic = |(id, count): (&String, &Value)| {
         let partitions = i32::try_from(count.as_i64()?).ok().filter(|count| *count >= 0)?;

@@ -22,7 +22,7 @@ const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"
 
 /// How many compressed bytes a first visit may load. Whoever raises this decides that everybody waits longer. The goal is a million. Of the code, the
 /// page is a quarter, Kafka an eighth, storing and reading worlds a tenth, and sorting a sixteenth.
-const FIRST_VISIT: usize = 1_780_000;
+const FIRST_VISIT: usize = 1_765_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {
@@ -166,7 +166,7 @@ fn hash_names(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
     files.retain(|file| !is_on_demand(file));
     // A file is renamed after those it refers to, because their new names change its content. `app.js` sorts before `boot.js`.
-    files.sort_by_key(|file| match file.rsplit('.').next() {
+    files.sort_by_cached_key(|file| match file.rsplit('.').next() {
         Some("css" | "webmanifest") => 1,
         Some("js") => 2,
         Some("html") => 3,

@@ -56,7 +56,7 @@ impl MetricsState {
             self.chosen.remove(at);
         } else if self.chosen.len() < CHARTS {
             self.chosen.push(metric);
-            self.chosen.sort_by_key(|metric| *metric as usize);
+            self.chosen.sort_by_cached_key(|metric| *metric as usize);
         }
     }
 

@@ -15,7 +15,7 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
     let voters = view.controllers.len();
     let mut shown: Vec<&ControllerView> = view.controllers.iter().collect();
     if layout.fold != Fold::Wide {
-        shown.sort_by_key(|controller| !controller.active);
+        shown.sort_by_cached_key(|controller| !controller.active);
         shown.truncate(1);
     }
     html! {

@@ -342,7 +342,7 @@ impl Controller {
         // As they are assigned: the first one alive would lead next.
         let in_order = |ids: &[i32]| {
             let mut ids = ids.to_vec();
-            ids.sort_by_key(|id| (after.replicas.iter().position(|replica| replica == id).unwrap_or(usize::MAX), *id));
+            ids.sort_by_cached_key(|id| (after.replicas.iter().position(|replica| replica == id).unwrap_or(usize::MAX), *id));
             ids
         };
         let (from, to) = (in_order(&before.isr), in_order(&after.isr));

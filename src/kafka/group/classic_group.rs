@@ -175,7 +175,7 @@ impl ClassicGroup {
     /// The member ids in the iteration order of Kafka's `HashMap`.
     fn ids_in_hash_order(&self) -> Vec<Rc<str>> {
         let mut ids: Vec<_> = self.members.iter().map(|(id, member)| (member.handle, id.clone())).collect();
-        ids.sort_by_key(|(handle, _)| *handle);
+        ids.sort_by_cached_key(|(handle, _)| *handle);
         java::string_key_order(ids.into_iter().map(|(_, id)| id))
     }
 

@@ -135,7 +135,7 @@ fn combine(old: &[StateBatch], new: &[StateBatch], start_offset: i64) -> Vec<Sta
         batches.push(*batch);
     }
     batches.retain(|batch| batch.last >= start_offset);
-    batches.sort_by_key(|batch| batch.first);
+    batches.sort_by_cached_key(|batch| batch.first);
     let mut combined: Vec<StateBatch> = Vec::new();
     for mut batch in batches {
         batch.first = batch.first.max(start_offset);

@@ -377,7 +377,7 @@ impl SharePartition {
         if aborted.is_empty() {
             return acquired;
         }
-        aborted.sort_by_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
+        aborted.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
         let (mut producers, mut gone) = (BTreeSet::new(), BTreeSet::new());
         for batch in data {
             while let Some((producer, _)) = aborted.pop_if(|(_, first_offset)| *first_offset <= batch.last_offset) {

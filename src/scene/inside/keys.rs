@@ -76,7 +76,7 @@ impl Keys {
             keys.records += 1;
         }
         keys.left_out = lines.count();
-        keys.rows.sort_by_key(|row| u32::MAX - row.records);
+        keys.rows.sort_by_cached_key(|row| u32::MAX - row.records);
         keys
     }
 

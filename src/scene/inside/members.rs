@@ -115,7 +115,7 @@ pub fn read(compared: &mut Compared, lab: &Lab, group: &Rc<str>) -> Option<Membe
     let (arrived, read) = lately(lab);
     let mut tiles: Vec<Tile> =
         members(world, group).filter_map(|member| tile(world, &compared.this.owned, &member.name, &arrived, &read)).collect();
-    tiles.sort_by_key(|tile| natural(&tile.name));
+    tiles.sort_by_cached_key(|tile| natural(&tile.name));
     let all = || tiles.iter().flat_map(|tile| &tile.reads);
     let partitions: BTreeSet<&TopicPartition> = all().map(|reads| &reads.partition).collect();
     let topics: BTreeSet<&str> = partitions.iter().map(|partition| &*partition.topic).collect();

@@ -276,7 +276,7 @@ impl Window {
                 stretches.push((member, Stretch { from, to, bar: Bar::Unread(waits), fact }));
             }
             stretches.retain(|(_, stretch)| stretch.to >= self.from);
-            stretches.sort_by_key(|(_, stretch)| stretch.from);
+            stretches.sort_by_cached_key(|(_, stretch)| stretch.from);
             for row in &mut rows {
                 let own: Vec<Stretch> = stretches.iter().filter(|(member, _)| *member == row.node).map(|(_, one)| one.clone()).collect();
                 if own.is_empty() {
@@ -290,10 +290,10 @@ impl Window {
         }
         for row in &mut rows {
             // What a member had stands over what it gets.
-            row.lines.sort_by_key(|line| line.stretches.first().map(|first| first.from > self.began));
+            row.lines.sort_by_cached_key(|line| line.stretches.first().map(|first| first.from > self.began));
         }
         figures.stopped = rows.iter().filter(|row| row.stopped > 0).map(|row| (row.name.clone(), row.stopped)).collect();
-        figures.stopped.sort_by_key(|(_, stopped)| -stopped);
+        figures.stopped.sort_by_cached_key(|(_, stopped)| -stopped);
         figures.longest = unread.iter().copied().max().unwrap_or(0);
         let least = figures.stopped.first().map_or(0, |(_, stopped)| *stopped).max(figures.longest) / SHORT;
         figures.unread = unread.iter().filter(|lasts| **lasts > least).count();

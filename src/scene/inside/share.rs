@@ -138,7 +138,7 @@ pub fn read(lab: &Lab, group: &Rc<str>, picked: Option<(&TopicPartition, i64)>, 
     let mut partitions: Vec<Partition> = all.iter().filter_map(|partition| read_partition(world, group, partition, &past, room)).collect();
     // Those with records come first, and the picked one before all.
     let is_picked = |one: &Partition| picked.is_some_and(|(partition, _)| one.partition == *partition);
-    partitions.sort_by_key(|one| (!is_picked(one), one.cells.is_empty()));
+    partitions.sort_by_cached_key(|one| (!is_picked(one), one.cells.is_empty()));
     partitions.truncate(PARTITIONS);
     partitions.sort_by(|a, b| a.partition.cmp(&b.partition));
     let limits = world.brokers.values().find(|broker| world.is_up(NodeId(broker.id)))?.share_limits(group);

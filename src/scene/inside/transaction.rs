@@ -164,7 +164,7 @@ pub fn read(world: &World, partition: &TopicPartition, picked: Option<i64>, room
             None => rows.push(Row { producers: users(world, &id), id, transactions: vec![*transaction] }),
         }
     }
-    rows.sort_by_key(|row| row.transactions.last().map(|last| last.first_offset));
+    rows.sort_by_cached_key(|row| row.transactions.last().map(|last| last.first_offset));
     rows.drain(..rows.len().saturating_sub(ROWS));
     let holds = holds(&rows, &ids, last_stable_offset, high_watermark, log);
     let is_in = |row: &&Row| {

@@ -41,7 +41,7 @@ impl Paste {
                     (NO_LEADER, Some(running)) => (running, vec![running]),
                     (leader, _) => (leader, nearest.isr.clone()),
                 };
-                replicas.sort_by_key(|id| *id != leader);
+                replicas.sort_by_cached_key(|id| *id != leader);
                 Some(PartitionRegistration { leader, isr: replicas.clone(), replicas, ..PartitionRegistration::default() })
             };
             let state = |number: i32| match known.binary_search_by_key(&number, |(number, _)| *number) {

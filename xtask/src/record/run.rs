@@ -327,7 +327,7 @@ fn describe_group(group: &Value) -> Vec<String> {
     }
     let joined = |list: &Value| lines(list).join(",");
     let mut members: Vec<&Value> = group["members"].as_array().into_iter().flatten().collect();
-    members.sort_by_key(|m| (plain(&m["client"]), plain(&m["instance"])));
+    members.sort_by_cached_key(|m| (plain(&m["client"]), plain(&m["instance"])));
     let mut out = vec![format!("{} protocol={}", plain(&group["state"]), plain(&group["protocol"]))];
     out.extend(members.iter().map(|m| format!("{} {}", plain(&m["client"]), joined(&m["assigned"])).trim_end().to_string()));
     let mut committed: Vec<((String, i64), &Value)> = Vec::new();

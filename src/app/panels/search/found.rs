@@ -43,7 +43,7 @@ impl FoundRun {
         });
         let others: Vec<CauseStep> = others.collect();
         moments.extend(others);
-        moments.sort_by_key(|moment| moment.at);
+        moments.sort_by_cached_key(|moment| moment.at);
         let view = FoundView {
             headline: found(lang, promise, &run.kinds),
             proof: proven(lang, promise, &review, lab.world()),
@@ -64,7 +64,7 @@ fn given(lab: &Lab, first: usize) -> Vec<CauseStep> {
     let delay = |command: &Command| if let Command::After { delay, .. } = command { *delay } else { 0 };
     let moment = |(_, given): (_, &Recorded)| CauseStep { at: given.when.at + delay(&given.command), ..CauseStep::given(lab, given) };
     let mut moments: Vec<CauseStep> = lab.acts(first).map(moment).collect();
-    moments.sort_by_key(|moment| moment.at);
+    moments.sort_by_cached_key(|moment| moment.at);
     moments
 }
 

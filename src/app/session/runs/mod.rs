@@ -400,7 +400,7 @@ impl RunsState {
     pub(crate) fn recall(&mut self) {
         self.is_kept = true;
         self.others = storage::all(RUN);
-        self.others.sort_by_key(|run| Reverse(run.used as RunId));
+        self.others.sort_by_cached_key(|run| Reverse(run.used as RunId));
     }
 
     /// The same, and gives the one that was on the screen, ready to go on, with the speed that a person had fixed.
@@ -513,7 +513,7 @@ impl RunsState {
             });
             runs.push((place, run));
         }
-        runs.sort_by_key(|(place, run)| (*place, run.id));
+        runs.sort_by_cached_key(|(place, run)| (*place, run.id));
         runs.into_iter().map(|(_, run)| run).collect()
     }
 

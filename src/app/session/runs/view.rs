@@ -84,7 +84,7 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
     let ids: Vec<RunId> = view.rows.iter().map(|row| row.id).collect();
     let order = use_still(&place, &ids, |list| has(list, ":hover, :focus-visible"), |_| false);
     let mut rows = view.rows.clone();
-    rows.sort_by_key(|row| order.iter().position(|id| *id == row.id));
+    rows.sort_by_cached_key(|row| order.iter().position(|id| *id == row.id));
     let kept = if view.is_refused { Word::RunsRefused } else { Word::RunsKept };
     html! {
         <section class="panel runs">

@@ -460,7 +460,7 @@ fn deliver(position: &mut Position, received: &mut Received, got: &FetchedPartit
     let (mut first, mut last, mut count) = (None, from, 0);
     // Aborted transactions that have not begun yet, and the producers whose present transaction is one (`CompletedFetch`).
     let mut to_come = got.aborted.clone();
-    to_come.sort_by_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
+    to_come.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
     let mut aborted = BTreeSet::new();
     for batch in &got.batches {
         if count == limit {

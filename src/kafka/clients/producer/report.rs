@@ -116,7 +116,7 @@ impl Producer {
         let open = self.accumulator.batches();
         let mut all: Vec<(u64, &Batch)> = self.ended.iter().map(|batch| (0, &**batch)).chain(open).collect();
         // The sort is stable, and ended batches are in the order of their ends.
-        all.sort_by_key(|(id, batch)| match batch.producer.filter(|_| batch.base_sequence >= 0) {
+        all.sort_by_cached_key(|(id, batch)| match batch.producer.filter(|_| batch.base_sequence >= 0) {
             Some(producer) => (0, producer, batch.base_sequence, 0),
             None if batch.ended.is_some() => (0, (-1, -1), 0, 0),
             None => (1, (0, 0), 0, *id),

@@ -132,7 +132,7 @@ struct Balancer {
 impl Balancer {
     fn new(members: &[usize], sizes: &[usize]) -> Balancer {
         let mut sorted = members.to_vec();
-        sorted.sort_by_key(|member| (sizes[*member], *member));
+        sorted.sort_by_cached_key(|member| (sizes[*member], *member));
         let size = |member: Option<&usize>| member.map_or(0, |member| sizes[*member] as isize);
         Balancer {
             least_end: 0,

@@ -47,8 +47,8 @@ pub(super) fn build(group: &Group<'_>, claims: Claims) -> Built {
         at_min: Vec::new(),
     };
     builder.keep_owned(claims.owned);
-    builder.under_min.sort_by_key(|member| group.rank[*member]);
-    builder.at_min.sort_by_key(|member| group.rank[*member]);
+    builder.under_min.sort_by_cached_key(|member| group.rank[*member]);
+    builder.at_min.sort_by_cached_key(|member| group.rank[*member]);
     let unassigned = builder.unassigned();
     let unassigned = builder.deal_within_racks(unassigned);
     builder.deal(unassigned);
@@ -88,7 +88,7 @@ impl Builder<'_> {
         let mut unassigned = self.group.partitions(self.group.topics.keys());
         unassigned.retain(|partition| !assigned.contains(partition));
         unassigned.sort_by(partition_order);
-        unassigned.sort_by_key(|partition| self.group.members_near(partition));
+        unassigned.sort_by_cached_key(|partition| self.group.members_near(partition));
         unassigned
     }
 

@@ -70,7 +70,7 @@ impl<'a> Builder<'a> {
     /// The members whose partitions can still change, by how many they have, then by id.
     fn by_load(&self) -> Vec<usize> {
         let mut members: Vec<usize> = (0..self.lists.len()).filter(|member| !self.fixed[*member]).collect();
-        members.sort_by_key(|member| (self.lists[*member].len(), self.group.rank[*member]));
+        members.sort_by_cached_key(|member| (self.lists[*member].len(), self.group.rank[*member]));
         members
     }
 
