@@ -71,6 +71,16 @@ fn twins_without_a_change_never_differ() {
     }
 }
 
+#[test]
+fn a_dead_leader_is_no_leader() {
+    // Why: the nine seconds until the controller fences it are the main difference between a crash and a planned stop.
+    let lab = lived("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 20s\n");
+    let [killed, stopped] = twin(&lab, "stop 1 instead of kill 1").compare(&lab).outcomes.map(|outcome| outcome.leaderless);
+    let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().rfind(|entry| is_it(&entry.fact)).expect("the fact").at;
+    assert_eq!(killed, at(|fact| matches!(fact, Fact::BecameLeader { .. })) - at(|fact| *fact == Fact::Killed));
+    assert!(killed > 7 * SECOND && stopped < SECOND / 10, "{killed} and {stopped}");
+}
+
 /// What a fact says, in words that times, batches and epochs don't change, and how often each run says it: before an instant, and at all.
 fn counted(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
     const NAMED: [&str; 9] = ["record=", "error=", "from=", "to=", "broker=", "topic=", "unclean=", "group=", "partitions="];

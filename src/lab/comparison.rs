@@ -59,8 +59,8 @@ pub struct Outcome {
     pub stored_twice: u64,
     /// Records that a group read again.
     pub read_twice: u64,
-    /// The longest time that a partition had no leader.
-    pub offline: Micros,
+    /// The longest time in which no broker led a partition.
+    pub leaderless: Micros,
     /// The longest that a record waited for its ack.
     pub slowest_ack: Micros,
 }
@@ -73,7 +73,7 @@ impl Outcome {
             lost: report.lost(),
             stored_twice: report.all(|tally| tally.stored_twice),
             read_twice: groups.map(|client| client.tally.read_twice).sum(),
-            offline: report.worst.offline.as_ref().map_or(0, |case| case.lasts()),
+            leaderless: report.leaderless,
             slowest_ack: report.clients.iter().filter_map(|client| client.tally.unanswered.as_ref()).map(Wait::lasts).max().unwrap_or(0),
         }
     }
@@ -81,7 +81,7 @@ impl Outcome {
     /// Whether people would call both the same.
     pub fn is_like(&self, other: &Outcome) -> bool {
         let counts = |of: &Outcome| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
-        counts(self) == counts(other) && !differ(self.offline, other.offline) && !differ(self.slowest_ack, other.slowest_ack)
+        counts(self) == counts(other) && !differ(self.leaderless, other.leaderless) && !differ(self.slowest_ack, other.slowest_ack)
     }
 }
 

@@ -39,7 +39,7 @@ pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
         count("lost after ack", "ack 후 유실", |outcome| outcome.lost),
         count("stored twice", "중복 저장", |outcome| outcome.stored_twice),
         count("work done twice", "중복 처리", |outcome| outcome.read_twice),
-        time("longest without a leader", "리더가 없던 가장 긴 시간", |outcome| outcome.offline),
+        time("longest without a leader", "리더가 없던 가장 긴 시간", |outcome| outcome.leaderless),
         time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack),
     ]
 }

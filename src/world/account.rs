@@ -5,6 +5,7 @@
 mod history;
 mod holes;
 mod lane;
+mod leaders;
 mod report;
 
 pub use lane::Lane;
@@ -23,6 +24,7 @@ use crate::kafka::record::{RecordId, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use history::{FactAt, History};
 use holes::Holes;
+use leaders::Leaders;
 use report::longest;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -114,8 +116,9 @@ pub struct Account {
     writes: SortedMap<(NodeId, TopicPartition), Writes>,
     /// How often each client got each error.
     errors: SortedMap<(&'static str, NodeId), u64>,
-    /// Partitions without a leader, and since when.
+    /// Partitions for which the controller has no leader, and since when.
     offline: SortedMap<TopicPartition, FactAt>,
+    leaders: Leaders,
     /// The group that a member has just left on its own.
     left: Option<Rc<str>>,
     worst: Worst,
@@ -141,6 +144,7 @@ impl Account {
         let read_before = world.ledger.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
         let outside = world.outside().map(|(node, _)| *node).collect();
         let mut account = Account { since: world.now, lost_before: lost(world), read_before, stored_before, outside, ..Account::default() };
+        account.leaders = Leaders::begin(world);
         for (partition, _) in offline(world) {
             account.offline.insert(partition, FactAt { at: world.now, fact: world.fact_count });
         }
@@ -265,6 +269,7 @@ impl Account {
     pub fn hear(&mut self, number: u64, entry: &Entry) {
         let (at, node) = (entry.at, entry.node);
         self.holes.hear(number, entry);
+        self.leaders.hear(entry);
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } if !is_internal(&partition.topic) => {
                 self.clients.entry(Client::Producer(node)).or_default();
@@ -731,6 +736,7 @@ impl Account {
             clients: clients.collect(),
             partitions: partitions.into_iter().collect(),
             offline: offline(world).map(|(partition, _)| partition).collect(),
+            leaderless: self.leaders.longest(now),
             expired: self.expired.clone(),
             is_untold: self.is_untold,
             worst,

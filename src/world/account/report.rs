@@ -98,7 +98,7 @@ pub struct Worst {
     pub out_of_order: Option<Case>,
     /// The longest time from storing a record until a group, or a consumer without one, had read it.
     pub unread: Option<Case>,
-    /// The longest time without a leader.
+    /// The longest time that a partition was offline.
     pub offline: Option<Case>,
     /// The most that was read twice at once.
     pub read_twice: Option<Again>,
@@ -169,6 +169,8 @@ pub struct Report {
     pub partitions: Vec<(TopicPartition, Tally)>,
     /// Partitions without a leader in the end.
     pub offline: Vec<TopicPartition>,
+    /// The longest time in which no broker led a partition, from the death or resignation of one leader until the next took over.
+    pub leaderless: Micros,
     /// Brokers whose session ended because they were silent.
     pub expired: Vec<i32>,
     /// Whether a host lost power or a link was cut: nobody is told of that.
