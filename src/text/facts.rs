@@ -64,7 +64,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             producer("sends key %0 to %1", "%1에 레코드 보냄 (키 %0)", &[Code(key), Code(partition)])
         }
         Fact::RecordSent { partition, choice: PartitionChoice::Explicit, .. } => {
-            producer("sends to %0, as told", "지정한 %0에 레코드 보냄", &[Code(partition)])
+            producer("sends to %0, as the record specifies", "지정한 %0에 레코드 보냄", &[Code(partition)])
         }
         Fact::RecordSent { partition, .. } => producer("sends without a key to %0", "%0에 키 없는 레코드 보냄", &[Code(partition)]),
         Fact::RecordAcknowledged { partition, offset: Some(offset), sent_at, .. } => producer(

@@ -41,6 +41,11 @@ pub fn so_many_of(lang: Lang, part: usize, all: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Arg::Text(&part), Arg::Text(&all)]).text()
 }
 
+/// A single partition, where a bare number could be taken for a count.
+pub fn partition_number(lang: Lang, partition: i32) -> String {
+    say(lang, "#%0", "%0번", &[Arg::Text(&partition)]).text()
+}
+
 /// The partitions that a broker leads, such as `0, 3`.
 pub fn leads(lang: Lang, list: &str) -> String {
     if list.is_empty() {

@@ -34,7 +34,7 @@ words! {
     UnderReplicatedWhy "Not every replica is in the ISR." "ISR에 없는 복제본이 있습니다.",
     OfflineWhy "No replica may lead: nobody can write or read." "리더가 될 수 있는 복제본이 없어 쓰기도 읽기도 안 됩니다.",
     UnderMinIsrWhy "The ISR is smaller than min.insync.replicas: acks=all is refused." "ISR이 min.insync.replicas보다 작아 acks=all 쓰기를 거부합니다.",
-    LostAfterAckWhy "Their producers were told that they are stored, but the partition's leader doesn't have them." "프로듀서는 ack를 받았지만 파티션의 리더에는 없는 레코드입니다.",
+    LostAfterAckWhy "Their producers got the ack, but the partition's leader doesn't have them." "프로듀서는 ack를 받았지만 파티션의 리더에는 없는 레코드입니다.",
     Language "Language" "언어",
     Theme "Light or dark" "라이트·다크 모드",
     Help "Help and keys" "도움말과 단축키",

@@ -10,7 +10,7 @@ use kafka_playground::scene::layout::{Fold, Rect, Zoom};
 use kafka_playground::scene::measure::{Face, fitted, width};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::{BrokerState, BrokerView};
-use kafka_playground::text::{Word, broker_state, leads, led, power_name, so_many_of, still_leader};
+use kafka_playground::text::{Word, broker_state, leads, led, partition_number, power_name, so_many_of, still_leader};
 use yew::prelude::*;
 
 impl Rack<'_> {
@@ -209,7 +209,10 @@ impl Rack<'_> {
             let (led, all) = (broker.leads.len(), self.view.partitions().count());
             return if led == 0 { String::new() } else { so_many_of(self.ui.lang, led, all) };
         }
-        number_runs(broker.leads.iter().map(|partition| partition.partition), 3)
+        match &broker.leads[..] {
+            [only] => partition_number(self.ui.lang, only.partition),
+            all => number_runs(all.iter().map(|partition| partition.partition), 3),
+        }
     }
 }
 

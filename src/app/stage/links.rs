@@ -6,6 +6,7 @@ use crate::app::act::Selected;
 use crate::app::ui::{Ui, aria};
 use kafka_playground::scene::compose::NodeIndex;
 use kafka_playground::scene::layout::{End, Fold, Layout, Zoom};
+use kafka_playground::scene::measure::{Face, width};
 use kafka_playground::scene::path::{Path, Point, n};
 use kafka_playground::scene::view::{ClusterView, LinkView};
 use kafka_playground::sim::{Micros, NodeId};
@@ -179,6 +180,11 @@ fn stroke(ui: &Ui, line: &Line, layout: &Layout) -> Html {
     let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW);
     let loss = [link.forward.loss, link.backward.loss].into_iter().find(|(lost, _)| *lost > 0);
     let label = latency.map(|us| span(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
+    // On a phone, lines run along the very edge.
+    let label_x = |label: &str| {
+        let half = width(label, Face::Sans, 10.0) / 2.0 + 1.0;
+        at.x.min(layout.size.0 - half).max(half)
+    };
     let gap = (link.forward.cut && link.backward.cut).then(|| {
         let length = line.path.length();
         let is_centred = layout.fold == Fold::Wide || line.ends == Ends::Brokers;
@@ -198,7 +204,7 @@ fn stroke(ui: &Ui, line: &Line, layout: &Layout) -> Html {
                 { cut_mark(line) }
             }
             if let Some(label) = label {
-                <text class="text-10 dim num" text-anchor="middle" x={n(at.x)} y={n(at.y - 9.0)}>{ label }</text>
+                <text class="text-10 dim num link-label" text-anchor="middle" x={n(label_x(&label))} y={n(at.y - 9.0)}>{ label }</text>
             }
         </>
     }

@@ -2,6 +2,8 @@
 
 use super::lanes::{percent, sign};
 use super::read::{MarkKind, X, kind};
+use kafka_playground::scene::measure::{Face, width};
+use kafka_playground::scene::path::n;
 use kafka_playground::scene::timeline::{Mark, PlacedMark, Timeline};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::Word;
@@ -47,7 +49,10 @@ pub(super) fn lanes(Beside { lanes, first }: &Beside) -> Html {
             if let Some((x, words)) = first {
                 <svg x={percent(*x)} overflow="visible">
                     <path class="timeline-difference" d="M0 16v72" />
-                    <text class="timeline-label timeline-difference-words" x="5" y="29">{ &**words }</text>
+                    <g class="timeline-label timeline-difference-words">
+                        <rect y="18" width={n(width(words, Face::Strong, 11.0) + 10.0)} height="15" />
+                        <text x="5" y="29">{ &**words }</text>
+                    </g>
                 </svg>
             }
         </>
