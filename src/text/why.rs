@@ -54,8 +54,9 @@ fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
         let args = [Arg::Code(key), Arg::Code(&format!("acks={acks}"))];
         return say(lang, "send key %0 with %1", "키가 %0인 레코드를 %1|로 보냄", &args);
     }
-    // Other commands begin with a verb: "You kill 1".
-    let (en, ko) = if matches!(command, Command::On { .. } | Command::After { .. }) { ("schedule %0", "%0 예약") } else { ("%0", "%0") };
+    // Other commands begin with a verb: "You kill 1". These may stand where they take effect, long after they were given.
+    let (en, ko) =
+        if matches!(command, Command::On { .. } | Command::After { .. }) { ("scheduled %0", "%0 예약해 둠") } else { ("%0", "%0") };
     say(lang, en, ko, &[Arg::Code(command)])
 }
 
