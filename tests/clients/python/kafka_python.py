@@ -34,6 +34,13 @@ def write(topic, **config):
     producer.close()
 
 
+def member_of(group, topic):
+    consumer = KafkaConsumer(topic, group_id=group, **CLUSTER, **FROM_START)
+    # Without the topic's metadata it joins twice. If poll() times out during the second SyncGroup, kafka-python 3.0.13 never takes its assignment.
+    consumer.partitions_for_topic(topic)
+    return consumer
+
+
 def read(consumer):
     records = []
     while len(records) < len(RECORDS):
@@ -92,7 +99,7 @@ def transactions():
     """Copies a topic twice: the first copy is aborted, the second is committed."""
     source, target, group = new_topic(), new_topic(), new_name("kafka-python")
     write(source)
-    consumer = KafkaConsumer(source, group_id=group, **CLUSTER, **FROM_START)
+    consumer = member_of(group, source)
     check(read(consumer))
     producer = KafkaProducer(**CLUSTER, transactional_id=group)
     producer.init_transactions()
@@ -114,7 +121,7 @@ def classic_group():
     topic, group = new_topic(), new_name("kafka-python")
     for _ in range(2):
         write(topic)
-        member = KafkaConsumer(topic, group_id=group, **CLUSTER, **FROM_START)
+        member = member_of(group, topic)
         check(read(member))
         member.commit()
         member.close()
