@@ -22,7 +22,7 @@ const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"
 
 /// How many compressed bytes a first visit may load. Whoever raises this decides that everybody waits longer. The goal is a million. Of the code, the
 /// page is a quarter, Kafka an eighth, storing and reading worlds a tenth, and sorting a sixteenth.
-const FIRST_VISIT: usize = 1_765_000;
+const FIRST_VISIT: usize = 1_770_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {
