@@ -81,6 +81,19 @@ fn a_dead_leader_is_no_leader() {
     assert!(killed > 7 * SECOND && stopped < SECOND / 10, "{killed} and {stopped}");
 }
 
+#[test]
+fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
+    // Why: broker 2 leads and follows in one instant when it resumes. That once began a time without a leader, while broker 3 led.
+    let lab = lived("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 7s\npause 2\nwait 30s\nresume 2\nwait 100s\n");
+    let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().find(|entry| is_it(&entry.fact)).expect("the fact").at;
+    let [deposed, next] = [
+        at(|fact| matches!(fact, Fact::BecameLeader { leader_epoch: 1, .. })),
+        at(|fact| matches!(fact, Fact::BecameLeader { leader_epoch: 2, .. })),
+    ];
+    assert!(deposed > next);
+    assert_eq!(lab.review().report.leaderless, next - at(|fact| *fact == Fact::Killed));
+}
+
 /// What a fact says, in words that times, batches and epochs don't change, and how often each run says it: before an instant, and at all.
 fn counted(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
     const NAMED: [&str; 9] = ["record=", "error=", "from=", "to=", "broker=", "topic=", "unclean=", "group=", "partitions="];

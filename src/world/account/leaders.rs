@@ -15,7 +15,8 @@ enum Leader {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Leaders {
-    partitions: SortedMap<TopicPartition, Leader>,
+    /// Each with its latest leader epoch.
+    partitions: SortedMap<TopicPartition, (i32, Leader)>,
     /// The longest time without a leader that has ended.
     longest: Micros,
 }
@@ -27,21 +28,26 @@ impl Leaders {
             for (index, registration) in (0..).zip(&topic.partitions) {
                 let broker = NodeId(registration.leader);
                 let leader = if world.is_up(broker) { Leader::Broker(broker) } else { Leader::NoneSince(world.now) };
-                leaders.partitions.insert(TopicPartition::new(name, index), leader);
+                leaders.partitions.insert(TopicPartition::new(name, index), (registration.leader_epoch, leader));
             }
         }
         leaders
     }
 
     pub(super) fn hear(&mut self, Entry { at, node, fact, .. }: &Entry) {
-        let resign = |leader: &mut Leader| {
+        let resign = |(_, leader): &mut (i32, Leader)| {
             if *leader == Leader::Broker(*node) {
                 *leader = Leader::NoneSince(*at);
             }
         };
         match fact {
-            Fact::BecameLeader { partition, .. } if !is_internal(&partition.topic) => {
-                if let Some(Leader::NoneSince(since)) = self.partitions.insert(partition.clone(), Leader::Broker(*node)) {
+            // A broker that was paused or cut off can learn of its election after it was deposed.
+            Fact::BecameLeader { partition, leader_epoch, .. }
+                if self.partitions.get(partition).is_some_and(|(latest, _)| latest > leader_epoch) => {}
+            Fact::BecameLeader { partition, leader_epoch, .. } if !is_internal(&partition.topic) => {
+                if let Some((_, Leader::NoneSince(since))) =
+                    self.partitions.insert(partition.clone(), (*leader_epoch, Leader::Broker(*node)))
+                {
                     self.longest = self.longest.max(at - since);
                 }
             }
@@ -49,9 +55,12 @@ impl Leaders {
             Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => {
                 self.partitions.iter_mut().for_each(|(_, leader)| resign(leader))
             }
-            Fact::LeaderElected { partition, to: NO_LEADER, .. } => {
-                if let Some(leader @ Leader::Broker(_)) = self.partitions.get_mut(partition) {
-                    *leader = Leader::NoneSince(*at);
+            Fact::LeaderElected { partition, to: NO_LEADER, leader_epoch, .. } => {
+                if let Some((latest, leader)) = self.partitions.get_mut(partition) {
+                    *latest = *leader_epoch;
+                    if let Leader::Broker(_) = leader {
+                        *leader = Leader::NoneSince(*at);
+                    }
                 }
             }
             Fact::TopicDeleted { topic } => {
@@ -64,7 +73,7 @@ impl Leaders {
 
     /// The longest time until now in which a partition had no leader.
     pub(super) fn longest(&self, now: Micros) -> Micros {
-        let lasts = |leader: &Leader| if let Leader::NoneSince(since) = leader { now - since } else { 0 };
+        let lasts = |(_, leader): &(i32, Leader)| if let Leader::NoneSince(since) = leader { now - since } else { 0 };
         self.partitions.values().map(lasts).fold(self.longest, Micros::max)
     }
 }
