@@ -15,7 +15,7 @@ use std::hash::{Hash, Hasher};
 /// Virtual time in microseconds: an instant or a duration.
 pub type Micros = i64;
 
-/// A list that is mostly short and lasts for one event. It needs no allocation, which takes a tenth of an event's time.
+/// A list that is mostly short and lasts for one event. Up to four items need no allocation.
 pub type Few<T> = smallvec::SmallVec<[T; 4]>;
 
 pub const MILLISECOND: Micros = 1_000;

@@ -375,7 +375,7 @@ words! {
     Resume "Resume" "재개",
     ResumeWhy "goes on where it was paused" "멈춘 지점부터 계속",
     Cut "Cut" "끊기",
-    CutWhy "no packets either way, and no error" "양방향 모두 끊김. 아무도 알려 주지 않음",
+    CutWhy "no packets either way, and no warning" "양방향 모두 끊김. 아무도 알려 주지 않음",
     FaultsForClient "Faults for this client only" "이 클라이언트에만 일으키는 장애",
     CutClient "Cut off" "네트워크 단절",
     CutOneWay "Cut one way" "한 방향만 끊기",
