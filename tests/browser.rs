@@ -40,7 +40,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// True once the program has drawn the cluster. The picture in index.html doesn't count.
+/// True once the program has drawn the cluster. The picture in lab.html doesn't count.
 const STANDS: &str = "return !!window.playground && hits('b').length === 3";
 const SECOND: i64 = 1_000_000;
 /// What the steps of the open chain say, without their times.
@@ -60,7 +60,7 @@ fn site() -> PathBuf {
 fn open(options: &Options) -> Result<(Browser, Site), String> {
     let site = Site::serve(&site())?;
     let browser = Browser::start(options)?;
-    browser.go(&site.address)?;
+    browser.go(&site.lab())?;
     browser.wait_for(STANDS)?;
     Ok((browser, site))
 }
@@ -487,7 +487,7 @@ fn opens_without_a_network() -> Outcome {
     let (browser, site) = open(&Options::default())?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
     browser.wait_for("return caches.keys().then((names) => names.length > 0)")?;
-    let address = site.address.clone();
+    let address = site.lab();
     drop(site);
     let gone = browser.js("return fetch('not-kept-anywhere', { cache: 'no-store' }).then(() => false, () => true)")?;
     ensure(gone == json!(true), || format!("{address} still answers"))?;
@@ -505,7 +505,7 @@ fn says_when_the_program_cannot_be_loaded() -> Outcome {
     let site = Site::serve(&site())?;
     let browser = Browser::start(&Options::default())?;
     browser.block("*/app*.js")?;
-    browser.go(&site.address)?;
+    browser.go(&site.lab())?;
     browser.wait_for("return document.getElementById('app').hidden && document.getElementById('not-loaded').checkVisibility()").map(|_| ())
 }
 

@@ -258,10 +258,10 @@ fn the_core_is_a_function_of_its_inputs() {
 fn the_page_keeps_its_content_security_policy() {
     // The policy forbids inline styles and scripts, so one that slips in works in no browser that obeys it.
     const POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; object-src 'none'; base-uri 'none'";
-    let page = read("index.html");
-    assert!(page.contains(&format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">")), "index.html has another policy");
+    let page = read("www/lab.html");
+    assert!(page.contains(&format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">")), "lab.html has another policy");
     let mut wrong = Vec::new();
-    for (file, text) in files("src/app", &[".rs"]).into_iter().chain([("index.html".to_string(), page)]) {
+    for (file, text) in files("src/app", &[".rs"]).into_iter().chain([("www/lab.html".to_string(), page)]) {
         for (number, line) in code(&text) {
             if ["style=", "<style", "onclick=\"", "javascript:"]
                 .iter()

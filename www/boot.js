@@ -2,7 +2,7 @@
 const trouble = document.getElementById("trouble");
 const replay = trouble.querySelector("pre");
 
-// Shows a section of index.html in place of the page.
+// Shows a section of lab.html in place of the page.
 function say(section) {
   section.hidden = false;
   document.getElementById("app").hidden = true;

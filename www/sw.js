@@ -20,7 +20,7 @@ self.addEventListener("fetch", (event) => {
   // The page itself comes from the network where there is one, so that a new version is seen. Every other file has a name of its own for each version.
   event.respondWith(
     request.mode === "navigate"
-      ? fetch(request).catch(() => caches.match("./"))
+      ? fetch(request).catch(() => caches.match(request, { ignoreSearch: true }))
       : caches.match(request).then((kept) => kept ?? fetch(request)),
   );
 });

@@ -56,6 +56,8 @@ pub struct Player {
     pub lab: Lab,
     /// Whether time runs.
     pub playing: bool,
+    /// The instant at which [`Player::frame`] waits, because the caption on the screen has not been read yet. Events at this instant still happen.
+    pub limit: Option<Micros>,
     /// What is left of real time that has not become the cluster's yet, in millionths of a microsecond.
     carry: u64,
 }
@@ -76,12 +78,12 @@ impl Player {
         lab.opened(script.opening());
         let is_empty = lab.world().created.is_none();
         let ran = if is_empty { ran.and(Err((1, LineError::Refused(Refusal::ClusterFirst)))) } else { ran };
-        (Player { lab, playing: true, carry: 0 }, ran)
+        (Player { lab, playing: true, limit: None, carry: 0 }, ran)
     }
 
     /// A player of a run that is there already; time stands still.
     pub fn of(lab: Lab) -> Player {
-        Player { lab, playing: false, carry: 0 }
+        Player { lab, playing: false, limit: None, carry: 0 }
     }
 
     /// Time since the world began.
@@ -101,7 +103,7 @@ impl Player {
         let grain = if passed > 10 * MILLISECOND { MILLISECOND } else { 1 };
         let until = (now + passed) / grain * grain;
         self.carry = total - (until - now) as u64 * REAL_TIME;
-        self.lab.advance_to(until, FRAME_STEPS);
+        self.lab.advance_to(self.limit.map_or(until, |limit| until.min(limit.max(now))), FRAME_STEPS);
         true
     }
 

@@ -14,6 +14,7 @@ pub mod measure;
 pub mod memory;
 pub mod metrics;
 mod outside;
+pub mod pacer;
 pub mod path;
 pub mod pulse;
 pub mod read;

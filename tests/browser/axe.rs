@@ -32,7 +32,7 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     check("the opening scene", "caption()")?;
 
     let player = Player::open(LOST).map_err(|(line, error)| format!("line {line}: {error}"))?;
-    browser.go(&format!("{}#{}", site.address, link::link(&player.lab, "", "")))?;
+    browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     browser.wait_for("return playground.state().topics.orders?.length === 1")?;
     press(&browser, Word::Compare.of(lang))?;
     check("what could have been different", "one('button', 'acks=all')?.disabled === false")?;

@@ -142,7 +142,7 @@ fn a_comparison_has_a_link() -> Outcome {
     // The command line prints such a link, too.
     let player = Player::open(LOST).map_err(|(line, error)| format!("{line}: {error}"))?;
     let view = link::beside(&Change::setting("acks=all"));
-    browser.go(&format!("{}#{}", site.address, link::link(&player.lab, "", &view)))?;
+    browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", &view)))?;
     browser.wait_for(&both("this run, acks=1", "the same run, acks=all"))?;
     browser.wait_for("return !!one('row', 'lost after ack10', section('acks=all'))").map(|_| ())
 }

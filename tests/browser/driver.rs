@@ -324,7 +324,7 @@ const BASE: &str = "/some/path/";
 
 /// Serves a folder on a port of loopback until this is dropped.
 pub(crate) struct Site {
-    /// The page's address.
+    /// The front page's address.
     pub(crate) address: String,
     is_open: Arc<AtomicBool>,
 }
@@ -347,6 +347,11 @@ impl Site {
             }
         });
         Ok(Site { address: format!("http://127.0.0.1:{port}{BASE}"), is_open })
+    }
+
+    /// The lab's address.
+    pub(crate) fn lab(&self) -> String {
+        format!("{}lab.html", self.address)
     }
 }
 

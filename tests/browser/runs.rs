@@ -119,7 +119,7 @@ fn two_tabs_keep_their_own_runs() -> Outcome {
     browser.js("playground.apply('kill 1')")?;
     browser.wait_for("return Object.keys(localStorage).some((key) => localStorage[key].includes('kill 1'))")?;
     let first = browser.new_tab()?;
-    browser.go(&site.address)?;
+    browser.go(&site.lab())?;
     browser.wait_for(STANDS)?;
     ensure(browser.js(running)? == json!([false, true]), || "a new tab goes on with the last run".into())?;
     browser.js("playground.apply('kill 2')")?;
@@ -299,7 +299,7 @@ fn a_frame_shrinks_its_scene() -> Outcome {
     // Why: a teacher puts it on a slide, where nobody can scroll to Play.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
-    browser.go(&format!("{}?embed", site.address))?;
+    browser.go(&format!("{}?embed", site.lab()))?;
     browser.wait_for(super::STANDS)?;
     for (width, height) in [(1280, 720), (1200, 560), (800, 450), (720, 780)] {
         browser.resize(width, height)?;
@@ -320,7 +320,7 @@ fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
     let page = format!(
         "<!doctype html><title>A blog</title><link rel=icon href=data:,><script>heard = []; onmessage = ({{ data }}) => heard.push(data)</script>\
          <iframe width=720 height=560 src=\"{}?embed\"></iframe>",
-        site.address
+        site.lab()
     );
     std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(folder.join("index.html"), page)).map_err(|e| e.to_string())?;
     let blog = Site::serve(&folder)?;

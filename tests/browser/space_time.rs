@@ -19,7 +19,7 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     // Why: two messages that cross are the reason for this loss, and only this view shows them.
     let (browser, site) = open_paused()?;
     let player = Player::open(TOO_LATE).map_err(|(line, error)| format!("line {line}: {error}"))?;
-    browser.go(&format!("{}#{}", site.address, link::link(&player.lab, "", "")))?;
+    browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     browser.wait_for("return playground.state().topics.orders?.length === 1 && !!one('button', 'Space-time')")?;
 
     // By keyboard alone: the lost record is selected, and its chain has the same numbers here and in the rail.

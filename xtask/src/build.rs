@@ -146,8 +146,8 @@ pub fn program(site: &Path, profile: &str) -> Result<PathBuf, String> {
 fn list_files(site: &Path) -> Result<Vec<String>, String> {
     let mut files = files_in(site)?;
     files.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file));
-    // index.html refers to every other file, directly or through another, so its hash identifies the version.
-    let page = site.join("index.html");
+    // lab.html refers to every other file, directly or through another, so its hash identifies the version.
+    let page = site.join("lab.html");
     let version = hash(&at(&page, fs::read(&page))?);
     let worker = site.join("sw.js");
     let text = at(&worker, fs::read_to_string(&worker))?;
@@ -182,7 +182,7 @@ fn hash_names(site: &Path) -> Result<(), String> {
         }
         let name = file.rsplit('/').next().unwrap_or(&file);
         if let Some((stem, extension)) =
-            name.rsplit_once('.').filter(|_| !EXTRAS.contains(&name) && !["index.html", "sw.js"].contains(&name))
+            name.rsplit_once('.').filter(|_| !EXTRAS.contains(&name) && !["index.html", "lab.html", "sw.js"].contains(&name))
         {
             let new = format!("{stem}.{}.{extension}", hash(&content));
             at(&path, fs::rename(&path, path.with_file_name(&new)))?;

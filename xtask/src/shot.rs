@@ -21,7 +21,7 @@ pub fn open(options: &Options) -> Result<(Browser, Site), String> {
     }
     let site = Site::serve(&dist)?;
     let browser = Browser::start(options)?;
-    browser.go(&site.address)?;
+    browser.go(&site.lab())?;
     browser.wait_for(STANDS)?;
     Ok((browser, site))
 }

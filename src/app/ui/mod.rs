@@ -113,7 +113,7 @@ pub(crate) fn aria(is_so: bool) -> &'static str {
     if is_so { "true" } else { "false" }
 }
 
-/// An icon of the sprite in `index.html`.
+/// An icon of the sprite in `lab.html`.
 pub(crate) fn icon(name: &'static str) -> Html {
     html! { <svg class="icon" aria-hidden="true"><use href={format!("#i-{name}")} /></svg> }
 }

@@ -16,14 +16,14 @@ const CLUSTER: &str = r#"<head><meta name="cluster" content="run">"#;
 
 pub(super) async fn file(uri: Uri) -> Response {
     let path = uri.path().trim_start_matches('/');
-    let path = if path.is_empty() { "index.html" } else { path };
+    let path = if path.is_empty() { "lab.html" } else { path };
     let Some((kind, content)) = read(path) else {
         let why = if IS_INSIDE { "There is no such file." } else { MISSING };
         return (StatusCode::NOT_FOUND, format!("{why}\n")).into_response();
     };
     // Another site could show the page in a frame, and have its buttons clicked.
     let headers = [(CONTENT_TYPE, &*kind), (CACHE_CONTROL, "no-cache"), (CONTENT_SECURITY_POLICY, "frame-ancestors 'self'")];
-    if path != "index.html" {
+    if path != "lab.html" {
         return (headers, content.into_owned()).into_response();
     }
     (headers, String::from_utf8_lossy(&content).replacen("<head>", CLUSTER, 1)).into_response()

@@ -1,0 +1,49 @@
+//! Makes time wait for the caption, so that a caption never describes a picture that is gone. The lab and the front page's figures share it.
+
+use crate::sim::Micros;
+
+/// The caption on the screen, and how much longer it must stay there.
+#[derive(Clone, Debug)]
+pub struct Pacer<C> {
+    caption: Option<C>,
+    /// In real microseconds.
+    unread: Micros,
+}
+
+impl<C> Default for Pacer<C> {
+    fn default() -> Self {
+        Pacer { caption: None, unread: 0 }
+    }
+}
+
+impl<C: PartialEq> Pacer<C> {
+    pub fn caption(&self) -> Option<&C> {
+        self.caption.as_ref()
+    }
+
+    /// Shows a caption that takes `reading_time` real microseconds to read. Showing the same caption again does not restart that time.
+    pub fn show(&mut self, caption: C, reading_time: Micros) {
+        if self.caption.as_ref() != Some(&caption) {
+            *self = Pacer { caption: Some(caption), unread: reading_time };
+        }
+    }
+
+    /// The caption has been on the screen for another `real` microseconds.
+    pub fn elapse(&mut self, real: Micros) {
+        self.unread = (self.unread - real).max(0);
+    }
+
+    /// The viewer asks to go on.
+    pub fn skip(&mut self) {
+        self.unread = 0;
+    }
+
+    pub fn is_read(&self) -> bool {
+        self.unread == 0
+    }
+
+    /// The value for [`Player::limit`](crate::lab::player::Player::limit), given the last instant at which the caption describes the picture.
+    pub fn limit(&self, last_true_at: Micros) -> Option<Micros> {
+        (!self.is_read()).then_some(last_true_at)
+    }
+}
