@@ -1,7 +1,7 @@
 //! Measures a picture: reading the view, the layout, and composing up to 100,000 messages. Times are medians.
 #![allow(clippy::disallowed_methods)] // a benchmark measures real time
 
-use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::lab::player::Player;
 use kafka_playground::scene::compose::{Composer, NodeIndex, Picture};
 use kafka_playground::scene::flight::{FlightView, Payload, RecordSpan, flights};
 use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan};
@@ -52,7 +52,7 @@ fn crowd(view: &ClusterView, count: u64) -> Vec<FlightView> {
 }
 
 fn main() {
-    let mut player = Player::open(OPENING).expect("the opening scene");
+    let mut player = Player::open(include_str!("../tests/busy.txt")).expect("a scene with traffic");
     player.lab.advance_to(player.lab.now() + 30_000_000, usize::MAX);
     let lab = &player.lab;
     let mut memory = Memory::default();

@@ -2,6 +2,8 @@
 
 #[path = "browser/axe.rs"]
 mod axe;
+#[path = "browser/calm.rs"]
+mod calm;
 #[path = "browser/compare.rs"]
 mod compare;
 #[path = "browser/driver.rs"]
@@ -72,6 +74,33 @@ fn open_paused() -> Result<(Browser, Site), String> {
     Ok((browser, site))
 }
 
+/// Presses a button of "Tools", in either language.
+fn tool(browser: &Browser, name: &str) -> Outcome {
+    let menu = "(section('Tools') ?? section('도구'))";
+    browser.js(&format!("if (!{menu}) (one('button', 'Tools') ?? one('button', '도구')).click()"))?;
+    browser.wait_for(&format!("return !!one('button', {name:?}, {menu})"))?;
+    browser.click(&format!("one('button', {name:?}, {menu})"))
+}
+
+/// Unfolds "Details", "Events" or "Timeline".
+fn unfold(browser: &Browser, part: &str) -> Outcome {
+    browser.js(&format!("const toggle = one('button', '{part}'); if (toggle.ariaPressed === 'false') toggle.click()"))?;
+    browser.wait_for(&format!("return one('button', '{part}').ariaPressed === 'true'")).map(|_| ())
+}
+
+/// Runs a line in the console.
+fn type_line(browser: &Browser, line: &str) -> Outcome {
+    unfold(browser, "Events")?;
+    let submit = "const field = one('textbox', 'A line of the scenario language'); field.value = arguments[0]; field.form.requestSubmit()";
+    browser.js_with(submit, &[json!(line)]).map(|_| ())
+}
+
+/// Lets the opening scene's producer send a record every three seconds.
+fn keep_sending(browser: &Browser) -> Outcome {
+    browser.click("one('checkbox', '', hits('producer')[0])")?;
+    browser.wait_for("return one('checkbox', '', hits('producer')[0]).checked").map(|_| ())
+}
+
 fn state(browser: &Browser) -> Result<Value, String> {
     browser.js("return playground.state()")
 }
@@ -124,6 +153,7 @@ fn loads_cleanly_from_its_own_origin() -> Outcome {
     ensure(browser.js("return hits('r').length")? == json!(12), || "the page doesn't show twelve replicas".into())?;
     ensure(browser.js("return !!one('button', 'Send')")? == json!(true), || "there is no Send button".into())?;
     let began = time(&browser)?;
+    browser.click("one('button', 'Send')")?;
     browser.wait_for(&format!("return playground.state().time > {began}"))?;
     let asked = browser.js("return performance.getEntriesByType('resource').map((r) => r.name)")?;
     for name in asked.as_array().into_iter().flatten().filter_map(Value::as_str) {
@@ -179,12 +209,7 @@ fn wasm_lives_the_same_run() -> Outcome {
 fn a_cluster_in_the_console_is_another_run() -> Outcome {
     // Why: people get three controllers or ZooKeeper with a `cluster` command, and should not lose their run by it.
     let (browser, _site) = open_paused()?;
-    let submit = |line: &str| {
-        browser.js_with(
-            "const f = one('textbox', 'A line of the scenario language'); f.value = arguments[0]; f.form.requestSubmit()",
-            &[json!(line)],
-        )
-    };
+    let submit = |line: &str| type_line(&browser, line);
     // A refused command says what is wrong, and the run stays.
     submit("cluster brokers=0")?;
     browser
@@ -201,6 +226,7 @@ fn what_if_measures_and_then_does() -> Outcome {
     // Why: people want to know what happens to their clients if these brokers die now. The table answers that, and a click makes exactly that row
     // happen.
     let (browser, _site) = open_paused()?;
+    keep_sending(&browser)?;
     browser.click("one('button', 'What if')")?;
     browser.wait_for("return one('table', '', section('What if'))?.ariaBusy === 'false'")?;
     let cells = "return all('row', 'broker-', section('What if')).map((tr) => [...tr.cells].slice(1, 4).map((td) => td.textContent))";
@@ -216,7 +242,7 @@ fn what_if_measures_and_then_does() -> Outcome {
     browser.click("one('button', 'Make it happen: broker-2')")?;
     browser.wait_for("const b = playground.state().brokers; return b[1].running && !b[2].running && b[3].running")?;
     browser.wait_for("return !one('group', 'Cluster').textContent.includes('what if')")?;
-    browser.wait_for("return section('What it did to clients')?.textContent.includes('p1')").map(|_| ())
+    browser.wait_for("return section('Impact on clients')?.textContent.includes('p1')").map(|_| ())
 }
 
 /// What the user does in `main_job`, with the time of each action.
@@ -229,6 +255,10 @@ fn main_job() -> Outcome {
     // What is due at the instant where the opening scene ends may have happened or not.
     pass(&browser, 1)?;
     let mut acts = Acts(Vec::new());
+
+    acts.0.push((time(&browser)?, "rate p1 orders 1/3s key=lemon,apple,lime,banana,cherry,mango,plum,fig"));
+    keep_sending(&browser)?;
+    pass(&browser, 1)?;
 
     // Send a record. The key on the card is apple, which belongs to orders-1.
     acts.0.push((time(&browser)?, "send p1 orders key=apple value=1"));
@@ -275,7 +305,7 @@ fn main_job() -> Outcome {
     browser.wait_for("return all('switch').every((power) => power.ariaChecked === 'true')")?;
 
     // No acknowledged record is lost: each is below the high watermark on every replica, and the second group has read it.
-    browser.js("return playground.apply('rate p1 off')")?;
+    browser.click("one('checkbox', 'Keep sending')")?;
     acts.0.push((time(&browser)?, "rate p1 off"));
     pass(&browser, 5)?;
     let said = facts(&browser)?;
@@ -303,9 +333,7 @@ fn main_job() -> Outcome {
     for (partition, offset) in &acknowledged {
         ensure(read.contains(&format!("{partition}@{offset}")), || format!("c3 never read {partition}@{offset}: {read:?}"))?;
     }
-    ensure(browser.js("return all('button', '0 ', one('list', 'Cluster health')).length")? == json!(4), || {
-        "the health bar shows a problem".into()
-    })?;
+    browser.wait_for("return document.querySelector('header').textContent.includes('All healthy')")?;
 
     // The same actions give exactly the same facts natively.
     let mut native = Player::open(OPENING).map_err(|(line, e)| format!("line {line} of the opening: {e}"))?;
@@ -344,6 +372,9 @@ fn keyboard_alone() -> Outcome {
     browser.wait_for("return playground.state().brokers['1'].running === false")?;
     browser.press(&["k"])?;
     browser.wait_for("return playground.state().brokers['1'].running === true")?;
+    // A slash unfolds the console.
+    browser.press(&["/"])?;
+    browser.wait_for("return document.activeElement.id === 'console'")?;
     // Tab reaches every kind of control, and each has a visible focus ring.
     browser.js("document.activeElement?.blur()")?;
     let mut reached = BTreeSet::new();
@@ -410,7 +441,7 @@ fn languages_and_themes() -> Outcome {
     ensure(brightness(&browser)? < 100.0, || "the page is light, but the browser prefers dark".into())?;
     browser.prefer(false, false)?;
     ensure(brightness(&browser)? > 180.0, || "the page is dark, but the browser prefers light".into())?;
-    browser.click("one('button', 'EN')")?;
+    browser.click("one('button', 'English')")?;
     browser.wait_for("return document.documentElement.lang === 'en' && !/[가-힣]/.test(hits('producer')[0].textContent)")?;
     browser.reload()?;
     browser.wait_for(STANDS)?;
@@ -423,6 +454,7 @@ fn languages_and_themes() -> Outcome {
 fn less_motion_starts_paused() -> Outcome {
     // Why: for people who prefer reduced motion, nothing moves until they press Play.
     let (browser, _site) = open(&Options { still: true, ..Options::default() })?;
+    browser.click("one('button', 'Send')")?;
     let (before, playing) = (time(&browser)?, state(&browser)?["playing"].clone());
     ensure(playing == json!(false), || "time runs".into())?;
     std::thread::sleep(std::time::Duration::from_millis(500));
@@ -456,7 +488,7 @@ fn the_api_answers_when_the_playhead_is_there() -> Outcome {
     ensure(here == again, || format!("seeking back and forth changed\n{here}\nto\n{again}"))?;
     // Leaving a run rejects the answers that are still pending.
     browser.js("window.left = null; playground.apply('wait 3s').then(() => { window.left = 'answered' }, (error) => { window.left = error.message })")?;
-    browser.click("one('button', 'Start over')")?;
+    tool(&browser, "Start over")?;
     let left = browser.wait_for("return window.left")?;
     ensure(left.as_str().is_some_and(|why| why.contains("was left")), || format!("a run that is left answers {left}"))
 }
@@ -465,7 +497,9 @@ fn the_api_answers_when_the_playhead_is_there() -> Outcome {
 fn the_log_follows_the_playhead() -> Outcome {
     // Why: after seeking, the reader wants to see the newest fact.
     let (browser, _site) = open_paused()?;
-    let below = "const list = one('region', 'Facts', one('region', 'Facts')); \
+    unfold(&browser, "Events")?;
+    keep_sending(&browser)?;
+    let below = "const list = one('region', 'Events', one('region', 'Events')); \
                  return [...list.querySelectorAll('li')].at(-1).getBoundingClientRect().bottom - list.getBoundingClientRect().bottom";
     for seconds in [1, 30, 60] {
         pass(&browser, seconds)?;
@@ -474,7 +508,7 @@ fn the_log_follows_the_playhead() -> Outcome {
         ensure((-300.0..4.0).contains(&hidden), || format!("{hidden} px of newer facts are out of sight after {seconds} s"))?;
     }
     // A reader who has scrolled up stays there.
-    browser.js("one('region', 'Facts', one('region', 'Facts')).scrollBy(0, -100_000)")?;
+    browser.js("one('region', 'Events', one('region', 'Events')).scrollBy(0, -100_000)")?;
     pass(&browser, 1)?;
     browser.js("return new Promise((done) => setTimeout(done, 300))")?;
     let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
@@ -495,6 +529,7 @@ fn opens_without_a_network() -> Outcome {
     browser.reload()?;
     browser.wait_for(STANDS)?;
     let began = time(&browser)?;
+    browser.click("one('button', 'Send')")?;
     browser.wait_for(&format!("return playground.state().time > {began}"))?;
     Ok(())
 }
@@ -612,7 +647,6 @@ fn what_was_explained_can_be_read_again() -> Outcome {
 fn a_write_that_waits_says_for_what() -> Outcome {
     // Why: its leader lives, so the scene alone doesn't explain it.
     let (browser, _site) = open_paused()?;
-    browser.js("playground.apply('rate p1 off')")?;
     for broker in [2, 3] {
         browser.click(&format!("hit('power/{broker}')"))?;
         pass(&browser, 12)?;
@@ -634,8 +668,6 @@ fn a_write_that_waits_says_for_what() -> Outcome {
 fn a_lost_record_is_told_and_explained() -> Outcome {
     // Why: this is the risk of acks=1. The page must not call the record safe, and "Why?" must lead to the clicks that lost it.
     let (browser, _site) = open_paused()?;
-    // Only the person sends.
-    browser.js("playground.apply('rate p1 off')")?;
     browser.js("const acks = one('combobox', 'acks'); acks.value = '1'; acks.dispatchEvent(new Event('change', { bubbles: true }))")?;
     pass(&browser, 2)?;
     browser.wait_for("return one('combobox', 'acks').value === '1'")?;
@@ -690,15 +722,22 @@ fn the_sheet_grows_without_dragging() -> Outcome {
     browser.resize(360, 780)?;
     let height = "return one('complementary', 'Details').getBoundingClientRect().height / innerHeight";
     let part = |b: &Browser| -> Result<f64, String> { b.js(height)?.as_f64().ok_or_else(|| "no sheet".into()) };
-    ensure(part(&browser)? < 0.4, || "the sheet opens too far".into())?;
-    let (shut, half, full) = ((0.1, 0.4), (0.45, 0.55), (0.85, 1.0));
+    browser.wait_for("return !one('complementary', 'Details')")?;
+    browser.click("one('button', 'Tools')")?;
+    browser.wait_for("return !!section('Tools')")?;
+    let (half, full) = ((0.45, 0.55), (0.85, 1.0));
     let tab = "all('tab').find((tab) => tab.ariaSelected === 'true')";
     let handle = "one('button', 'Show', one('complementary', 'Details'))";
-    for (button, (least, most)) in [(handle, half), (handle, shut), (tab, half), (tab, full), (handle, half), (handle, shut)] {
+    for (button, (least, most)) in [(tab, full), (handle, half)] {
         browser.click(button)?;
         let now = part(&browser)?;
         ensure((least..=most).contains(&now), || format!("{button}: {now} of the window, not {least} to {most}"))?;
     }
+    // Shut, it stands below the dock.
+    browser.click(handle)?;
+    browser.wait_for(
+        "return one('complementary', 'Details').getBoundingClientRect().top >= one('group', 'Timeline').getBoundingClientRect().bottom",
+    )?;
     // Selecting something opens the sheet.
     browser.click("hits('p')[0]")?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('orders-')")?;
@@ -713,20 +752,11 @@ fn every_way_leads_back_to_the_cluster() -> Outcome {
     let (browser, _site) = open_paused()?;
     browser.resize(360, 780)?;
     let is_shown = |there: bool| format!("return !!section('Where do my keys go?') === {there}");
-    let press = |words: &str| format!("one('button', '{words}', section('Menu')).click()");
-    for back in ["history.back()", "one('button', 'Kafka Playground').click()", "menu"] {
-        browser.click("one('button', 'Menu')")?;
-        browser.wait_for("return !!section('Menu')")?;
-        browser.js(&press("Keys"))?;
+    for back in ["history.back()", "one('button', 'Cluster').click()"] {
+        tool(&browser, "Keys")?;
         browser.wait_for(&is_shown(true))?;
-        ensure(browser.js("return !section('Menu')")? == json!(true), || "the menu covers the view".into())?;
-        if back == "menu" {
-            browser.click("one('button', 'Menu')")?;
-            browser.wait_for("return !!section('Menu')")?;
-            browser.js(&press("Cluster"))?;
-        } else {
-            browser.js(back)?;
-        }
+        ensure(browser.js("return !section('Tools')")? == json!(true), || "the menu covers the view".into())?;
+        browser.js(back)?;
         browser.wait_for(&is_shown(false))?;
     }
     Ok(())
@@ -823,7 +853,7 @@ fn the_control_plane_has_a_view() -> Outcome {
 fn metrics_stand_over_the_timeline() -> Outcome {
     // Why: people know these names and numbers from their Kafka dashboards.
     let (browser, _site) = open_paused()?;
-    browser.click("one('button', 'Metrics')")?;
+    tool(&browser, "Metrics")?;
     browser.wait_for("return document.querySelectorAll('[data-chart]').length === 4")?;
     browser.js("playground.apply('kill 2')")?;
     pass(&browser, 13)?;

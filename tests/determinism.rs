@@ -2,7 +2,7 @@
 //!
 //! Rewinding, shared links and failing seeds all depend on this.
 
-use kafka_playground::lab::player::{OPENING, Player, REAL_TIME};
+use kafka_playground::lab::player::{Player, REAL_TIME};
 use kafka_playground::lab::storm::Storm;
 use kafka_playground::lab::{Lab, golden};
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, SECOND};
@@ -230,7 +230,7 @@ fn observing_changes_no_hash() {
 // Pausing, playing slowly and playing fast must show the same run.
 #[test]
 fn frames_of_any_length_live_the_same_run() {
-    let mut slow = Player::open(OPENING).expect("the opening scene");
+    let mut slow = Player::open(include_str!("busy.txt")).expect("a scene with traffic");
     let mut fast = slow.clone();
     for _ in 0..600 {
         slow.frame(16_667, REAL_TIME);

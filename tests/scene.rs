@@ -3,7 +3,7 @@
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
-use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::lab::player::Player;
 use kafka_playground::scene::caption::{Caption, Narrator, Reading};
 use kafka_playground::scene::compose::{Composer, DisplayList, Draw, Kind, NodeIndex, Picture};
 use kafka_playground::scene::control::{control, fenced_next};
@@ -23,6 +23,9 @@ use kafka_playground::text::{Lang, caption_time};
 use kafka_playground::world::command::Describe;
 use kafka_playground::world::describe::describe;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The opening scene with "Keep sending" on, so that there is always something to draw and to tell.
+const OPENING: &str = include_str!("busy.txt");
 
 fn opening() -> Player {
     Player::open(OPENING).expect("the opening scene")
@@ -697,11 +700,12 @@ fn the_control_view_matches_the_quorum() {
     assert!(from > now && to > from, "{now} {from} {to}");
 }
 
-/// A person who opens the page must find the groups stable and records on their way, before the first frame.
+/// A person who opens the page must find the groups stable and no traffic, before the first frame.
 #[test]
 fn the_opening_scene_is_settled() {
-    let player = Player::open(OPENING).expect("the opening scene");
+    let player = Player::open(kafka_playground::lab::player::OPENING).expect("the opening scene");
     let world = player.lab.world();
+    assert!(world.producers().all(|(_, producer)| producer.rate.is_none() && producer.client.pending_records() == 0));
     let states: Vec<String> =
         ["g", "audit"].iter().flat_map(|g| describe(world, &Describe::Group((*g).into())).into_iter().take(1)).collect();
     assert_eq!(states, ["Stable protocol=range", "Stable protocol=range"]);

@@ -45,6 +45,28 @@ document.addEventListener("click", ({ target }) => {
   else copy(button.closest("li").querySelector("pre").textContent, button.closest("li").querySelector("pre"));
 });
 
+// Until the program runs, the page's own words follow the language and the theme that it will choose.
+function applySettings() {
+  const root = document.documentElement;
+  root.lang = new URLSearchParams(location.search).get("lang") ?? navigator.language;
+  try {
+    if (!location.search.includes("lang=")) root.lang = localStorage.lang ?? root.lang;
+    if (localStorage.theme) root.dataset.theme = localStorage.theme;
+  } catch {
+    // The browser may refuse storage.
+  }
+}
+
+// Shows how much of the program has arrived. Its length is unknown, because the header tells the compressed one.
+async function showProgress(response) {
+  const reader = response.body.getReader();
+  let bytes = 0;
+  for (let part; !(part = await reader.read()).done; ) {
+    bytes += part.value.length;
+    for (const place of document.querySelectorAll("[data-loaded]")) place.textContent = `(${(bytes / 1e6).toFixed(1)} MB)`;
+  }
+}
+
 if (CSS.supports("color", "light-dark(white, black)")) {
   let program;
   // A panic shows itself; a stack that overflows, or a call into a program that has ended, shows here.
@@ -58,8 +80,11 @@ if (CSS.supports("color", "light-dark(white, black)")) {
     }
   });
   try {
+    applySettings();
+    const wasm = await fetch(document.querySelector("link[type='application/wasm']").href);
+    showProgress(wasm.clone()).catch(() => {});
     program = await import("./app.js");
-    await program.default();
+    await program.default({ module_or_path: wasm });
     const { apply, drawn, events, facts, fingerprint, incident, link, pause, play, run, seek, state, trace } = program;
     window.playground = { apply, drawn, events, facts, fingerprint, incident, link, pause, play, run, seek, state, trace };
   } catch (error) {

@@ -72,6 +72,7 @@ function drawn() {
   const { lang, dataset } = document.documentElement;
   const theme = dataset.theme ?? (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
   place(scene, { lang, "data-theme": theme });
+  scene.classList.toggle("is-detailed", !!shown.closest(".is-detailed"));
   const ground = document.createElementNS(scene.namespaceURI, "rect");
   place(ground, { width: "100%", height: "100%", fill: "var(--ground)" });
   scene.append(style, symbols, ground, standing, ...signs, ...below.flatMap((element) => written(element, { x, y })));

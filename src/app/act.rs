@@ -101,7 +101,6 @@ pub(crate) enum Inside {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum RailPage {
     /// How to read the picture.
-    #[default]
     Reading,
     Selection,
     Add,
@@ -131,9 +130,10 @@ pub(crate) enum RailPage {
     #[serde(skip)]
     Counted(Counter),
     Help,
-    /// Language, theme and the rest, where the bar has no room for them.
+    /// "Tools": everything that the bar leaves out.
     Menu,
-    /// Facts take the whole rail.
+    /// The rail is folded, or the list of events takes all of it.
+    #[default]
     None,
 }
 
@@ -147,9 +147,9 @@ impl RailPage {
 /// The tabs of the sheet that the rail becomes on narrow windows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tab {
-    #[default]
     Facts,
     /// The upper part of the rail.
+    #[default]
     Selected,
     /// The form that sends.
     Send,
@@ -159,7 +159,7 @@ pub(crate) enum Tab {
 /// How much of the rail is seen where it is a drawer (shut or open) or a sheet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Sheet {
-    /// Its tabs and the newest fact; the drawer is shut.
+    /// The sheet stands below the dock, where it covers nothing; the drawer is shut.
     #[default]
     Peek,
     /// Half the window.
@@ -432,6 +432,12 @@ pub(crate) enum Setting {
     Language(Lang),
     /// From light to dark and back.
     Theme,
+    /// Whether the scene shows high watermarks, the ISR, epochs, ports and the legend.
+    Details(bool),
+    /// Whether the rail shows the list of events and the console.
+    Events(bool),
+    /// Whether the dock shows all lanes, single steps and the speed.
+    Timeline(bool),
     /// Whether background traffic is shown.
     Background(bool),
     /// Whether single keys are shortcuts.
@@ -458,6 +464,8 @@ pub(crate) enum Act {
     Answered(u64, Option<Vec<String>>),
     /// A producer's Send button: one record with the key of its card.
     Send(NodeId),
+    /// Starts or stops a producer's stream of records.
+    KeepSending(NodeId),
     /// Chooses what a producer's card sends next.
     Next(NodeId, NextRecord),
     /// Kills a broker, or starts it.
@@ -502,7 +510,7 @@ pub(crate) enum Act {
     Open(RailPage),
     /// Shows another view.
     Go(MainView),
-    /// Switches between the cluster and In & out.
+    /// Switches between the cluster and Import/export.
     GoInOut,
     Paste(Rc<str>),
     /// Corrects a pasted line as suggested.

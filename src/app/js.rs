@@ -308,13 +308,13 @@ pub fn seek(time: f64) {
 
 #[wasm_bindgen]
 pub fn play() {
-    shared().borrow_mut().player.playing = true;
+    shared().borrow_mut().set_playing(true);
     changed(Change::Run);
 }
 
 #[wasm_bindgen]
 pub fn pause() {
-    shared().borrow_mut().player.playing = false;
+    shared().borrow_mut().set_playing(false);
     changed(Change::Run);
 }
 

@@ -1,6 +1,6 @@
 //! One run on the screen: what is played, its scene and timeline, what is selected in it, and the sentence about it. Two can stand side by side.
 
-use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, Sheet, Time};
+use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, Time};
 use crate::app::browser::{prefers, window_width};
 use crate::app::session::runs::Source;
 use crate::app::session::{Answer, Session, Shared};
@@ -14,10 +14,10 @@ use crate::app::stage::space_time;
 use crate::app::stage::supposed::Supposed;
 use crate::app::stage::targets::Targets;
 use crate::app::stage::why::{Chain, Line};
-use crate::app::stage::{Cards, Hint, Stage, clicks};
+use crate::app::stage::{Cards, Hint, Stage, clicks, producer_card};
 use crate::app::timeline::charts::{ChartView, ChartsView};
 use crate::app::timeline::rhythm::Rhythm;
-use crate::app::timeline::{self, asked, is_waiting};
+use crate::app::timeline::{self, Unfolded, asked, is_waiting};
 use crate::app::ui::Ui;
 use crate::app::ui::open::Open;
 use crate::app::ui::settings::Settings;
@@ -30,13 +30,16 @@ use kafka_playground::lab::{Prefix, is_act};
 use kafka_playground::scene::layout::{Fold, Layout};
 use kafka_playground::scene::read::ViewOptions;
 use kafka_playground::scene::view::ClusterView;
-use kafka_playground::sim::{Micros, NodeId};
+use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text;
-use kafka_playground::world::command::{Command, NodeName, Send};
+use kafka_playground::world::command::{Command, NodeName, Rate, Send};
 use std::cell::RefCell;
 use std::rc::Rc;
 use wasm_bindgen_futures::spawn_local;
 use yew::{AttrValue, Callback, Html, html};
+
+/// The keys of "Keep sending". In the opening scene they reach every partition.
+const STREAM_KEYS: &str = "lemon,apple,lime,banana,cherry,mango,plum,fig";
 
 pub(crate) struct RunView {
     pub(crate) session: Shared,
@@ -255,6 +258,9 @@ impl RunView {
         let mut session = self.session.borrow_mut();
         let before = session.player.lab.place();
         self.timeline.act(&mut session, time);
+        if matches!(time, Time::Toggle | Time::Steps(_)) {
+            session.is_held = !session.player.playing;
+        }
         let has_moved = session.player.lab.place() != before;
         drop(session);
         if has_moved {
@@ -332,6 +338,16 @@ impl RunView {
         let value = Some(self.clicks.0.to_string().into());
         let send = Send { topic: topic.name.clone(), partition: None, key: next.key, value, count: None };
         _ = self.give(&Command::Send { producer: card.name.clone(), send });
+    }
+
+    /// Starts a producer's stream, or stops it.
+    pub(crate) fn toggle_stream(&mut self, producer: NodeId) {
+        let (view, next) = (self.scene.view.clone(), self.cards.get(&producer).cloned().unwrap_or_default());
+        let (Some(topic), Some(card)) = (next.topic(&view), view.producer(producer)) else { return };
+        let (producer, key) = (card.name.clone(), next.key.map(|_| STREAM_KEYS.into()));
+        let send = Send { topic: topic.name.clone(), partition: None, key, value: None, count: None };
+        let rate = Rate { count: 1, per: 3 * SECOND };
+        _ = self.give(&if card.rate.is_some() { Command::RateOff { producer } } else { Command::Rate { producer, rate, send } });
     }
 
     /// Chooses what a producer's card sends next.
@@ -418,6 +434,13 @@ impl RunView {
         }
     }
 
+    /// Explains the partitioner once the user has chosen a card's key, if that key doesn't decide the partition.
+    pub(crate) fn partitioner_note(&self, ui: &Ui) -> Option<Html> {
+        let mut producers = self.cards.iter().filter_map(|(node, next)| Some((self.scene.view.producer(*node)?, next)));
+        let (producer, _) = producers.find(|(producer, next)| next.key.is_none() || producer.is_round_robin)?;
+        Some(producer_card::partitioner_note(ui, producer))
+    }
+
     /// The same run as lanes over time.
     pub(crate) fn space_time(&self, ui: &Ui) -> Html {
         let at = (self.timeline.track(), self.session.borrow().player.lab.now());
@@ -430,7 +453,8 @@ impl RunView {
         html! { <Caption {ui} {headline} {because} why={why.clone()} earlier={*earlier} {has_background} has_outside={self.scene.view.has_outside()} {place} /> }
     }
 
-    pub(crate) fn dock(&self, ui: &Ui, sheet: Sheet) -> Html {
-        self.timeline.view(ui, &self.session.borrow(), &self.overlay.charts, &self.overlay.rhythm, self.chain(), sheet)
+    pub(crate) fn dock(&self, ui: &Ui, settings: &Settings, open: &Open) -> Html {
+        let unfolded = Unfolded { details: settings.has_details, events: open.shows_events(), timeline: settings.has_timeline };
+        self.timeline.view(ui, &self.session.borrow(), &self.overlay.charts, &self.overlay.rhythm, self.chain(), unfolded)
     }
 }

@@ -30,6 +30,9 @@ impl Screen {
     }
 
     pub(crate) fn set(&mut self, setting: Setting) {
+        if let Setting::Events(is_on) = setting {
+            self.open.show_events(is_on);
+        }
         self.settings.set(setting);
         self.ui.lang = self.settings.lang;
         self.run.apply_theme();

@@ -23,7 +23,7 @@ pub const LONGEST_FRAME: Micros = SECOND / 10;
 /// At most so many steps are done in one frame, so that the page stays quick.
 const FRAME_STEPS: usize = 20_000;
 
-/// The opening scene: the textbook figure come alive (publish and subscribe, two groups).
+/// The opening scene: one producer, and two groups that read its topic. Nothing is sent until the user sends it.
 pub const OPENING: &str = "\
 cluster brokers=3
 topic orders replicas=1,2,3/2,3,1/3,1,2/1,3,2 min.insync.replicas=2
@@ -37,7 +37,6 @@ produce p1 orders key=apple value=2 count=4
 produce p1 orders key=date value=3 count=3
 produce p1 orders key=lime value=4 count=5
 wait 1s
-rate p1 orders 1/3s key=lemon,apple,lime,banana,cherry,mango,plum,fig
 ";
 
 /// What a typed line asks for.

@@ -364,7 +364,7 @@ fn row_gap(zoom: Zoom, fold: Fold) -> (f64, f64) {
     match (zoom, fold) {
         (Zoom::Cells, Fold::Wide) => (24.0, 78.0),
         (Zoom::Cells, Fold::Middle) => (24.0, 44.0),
-        (Zoom::Cells, Fold::Narrow) => (25.0, 25.0),
+        (Zoom::Cells, Fold::Narrow) => (22.0, 22.0),
         (Zoom::Cells, Fold::Half) => (12.0, 40.0),
         (Zoom::Cells, Fold::Strip) => (4.0, 4.0),
         (Zoom::Bars, Fold::Wide) => (8.0, 140.0),
@@ -492,7 +492,9 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
     let rack_x = if narrow { 16.0 } else { 30.0 };
     let rack_width = if narrow { 328.0 } else { 706.0 };
     let lines = (counts.outside + counts.producers).clamp(1, 3) as f64 - 1.0;
-    let top = if narrow { 112.0 + 52.0 * lines } else { 146.0 + 76.0 * lines };
+    // On a phone a single topic's name shares a line with the controller; several names get a line of their own.
+    let names = if counts.partitions.len() > 1 { 20.0 } else { 0.0 };
+    let top = if narrow { 128.0 + 68.0 * lines + names } else { 146.0 + 76.0 * lines };
     let usual = if narrow { 82.0 } else { 141.0 };
     let room = if narrow { 328.0 } else { 564.0 };
     let column = column_width(room, counts, usual);
@@ -542,8 +544,7 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
             top: top - 30.0,
             bottom: rack_bottom + 8.0,
             bracket: None,
-            // Where cells are drawn, each column's header names its topic.
-            text: (zoom != Zoom::Cells).then_some(top - 36.0),
+            text: Some(top - 38.0),
         }
     } else {
         LaneShape {
@@ -559,8 +560,11 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
     };
     layout.place_columns(rack_x + face, room, usual, counts, &lanes);
     if narrow {
-        layout.place_quorum(Rect::new(226.0, 10.0, 120.0, 44.0), 0.0, counts.controllers);
-        layout.place_producers_above(Rect::new(16.0, 8.0, 206.0, 48.0), 52.0, counts);
+        layout.place_quorum(Rect::new(218.0, top - 56.0 - names, 126.0, 22.0), 0.0, counts.controllers);
+        if let [topic] = &mut layout.topics[..] {
+            topic.right = layout.quorum.x - 8.0;
+        }
+        layout.place_producers_above(Rect::new(16.0, 4.0, 328.0, 64.0), 68.0, counts);
     } else {
         layout.place_quorum(Rect::new(574.0, 16.0, 164.0, 44.0), 0.0, counts.controllers);
         // The control rail runs down across the topics' names.
@@ -570,13 +574,13 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
         }
         layout.place_producers_above(Rect::new(30.0, 6.0, 528.0, 68.0), 76.0, counts);
     }
-    let mut below = rack_bottom + 16.0;
+    let mut below = rack_bottom + if narrow { 14.0 } else { 16.0 };
     if zoom == Zoom::Pixels {
         layout.lens = Rect::new(rack_x, rack_bottom + 16.0, rack_width, 26.0 + 18.0 * counts.brokers.min(8) as f64);
         below = layout.lens.bottom() + 16.0;
     }
     let bottom = layout.place_consumers_below(below, counts);
-    layout.size = (units, bottom + if narrow { 6.0 } else { 8.0 });
+    layout.size = (units, bottom + if narrow { 4.0 } else { 8.0 });
     layout
 }
 

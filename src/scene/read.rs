@@ -6,6 +6,7 @@ use super::view::*;
 use super::{outside, share};
 use crate::kafka::broker::replica::Role as ReplicaRole;
 use crate::kafka::broker::{Broker, BrokerState as State};
+use crate::kafka::clients::producer::Partitioner;
 use crate::kafka::group::state::GroupState;
 use crate::kafka::log::Log;
 use crate::kafka::metadata::MetadataImage;
@@ -358,6 +359,7 @@ fn producers(world: &World) -> Vec<Rc<ProducerView>> {
             name: p.name.clone(),
             acks: acks.into(),
             key_hash: p.client.config().key_hash,
+            is_round_robin: p.client.config().partitioner == Partitioner::RoundRobin,
             transaction: p.client.transactions().map(|transactions| transactions.status),
             up: world.is_up(*node),
             paused: world.is_paused(*node),

@@ -295,6 +295,8 @@ pub struct ProducerView {
     pub acks: Rc<str>,
     /// How it hashes keys.
     pub key_hash: KeyHash,
+    /// Its partitioner takes turns, and ignores keys.
+    pub is_round_robin: bool,
     /// Only a producer with a `transactional.id` has one.
     pub transaction: Option<TransactionStatus>,
     pub up: bool,
@@ -485,6 +487,14 @@ pub struct ClusterView {
 }
 
 impl ClusterView {
+    /// Whether every counter is 0 and no fault is in effect. The counters alone stay at 0 until the controller notices a fault.
+    pub fn is_healthy(&self) -> bool {
+        self.health == Health::default()
+            && self.brokers.iter().all(|broker| broker.state == BrokerState::Alive && broker.disk_latency == 0)
+            && self.controllers.iter().all(|controller| controller.up)
+            && !self.links.iter().any(|link| link.changed)
+    }
+
     pub fn partitions(&self) -> impl Iterator<Item = &PartitionView> {
         self.topics.iter().flat_map(|t| &t.partitions)
     }

@@ -45,6 +45,7 @@ pub fn row(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2],
         Arg::Text(&places[1]),
     ];
     let goes = match places[0] == places[1] {
+        true if names[0] == names[1] => say(lang, "%0, %1 record|s: partition %3", "%0, 레코드 %1개: 파티션 %3", &args),
         true => say(lang, "%0, %1 record|s: partition %3 with both clients", "%0, 레코드 %1개: 두 클라이언트 모두 파티션 %3", &args),
         false => say(lang, "%0, %1 record|s: partition %3 with %2, %5 with %4", "%0, 레코드 %1개: %2|은 파티션 %3, %4|은 %5", &args),
     };

@@ -75,11 +75,6 @@ impl Lang {
         self.pick("en", "ko")
     }
 
-    /// What its speakers call it, short.
-    pub const fn name(self) -> &'static str {
-        self.pick("EN", "한국어")
-    }
-
     pub const fn pick<T: Copy>(self, en: T, ko: T) -> T {
         match self {
             Lang::En => en,

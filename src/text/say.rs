@@ -41,23 +41,28 @@ pub fn so_many_of(lang: Lang, part: usize, all: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Arg::Text(&part), Arg::Text(&all)]).text()
 }
 
-/// A single partition, where a bare number could be taken for a count.
-pub fn partition_number(lang: Lang, partition: i32) -> String {
-    say(lang, "#%0", "%0번", &[Arg::Text(&partition)]).text()
+/// The numbers of `count` partitions, such as `partitions 0, 3`.
+pub fn partition_numbers(lang: Lang, numbers: &str, count: usize) -> String {
+    format!("{} {numbers}", if count == 1 { Word::Partition } else { Word::ItsPartitions }.of(lang))
 }
 
-/// The partitions that a broker leads, such as `0, 3`.
+/// The partitions that a broker leads.
 pub fn leads(lang: Lang, list: &str) -> String {
     if list.is_empty() {
         lang.pick("leads none", "리더 파티션 없음").to_owned()
     } else {
-        format!("{}{list}", lang.pick("leads ", "리더: "))
+        say(lang, "leads %0", "%0의 리더", &[Arg::Text(&list)]).text()
     }
 }
 
 /// The partitions that a dead broker led, while the controller has not noticed.
 pub fn led(lang: Lang, list: &str) -> String {
-    format!("{}{list}", lang.pick("led ", "리더였음: "))
+    say(lang, "led %0", "%0의 리더였음", &[Arg::Text(&list)]).text()
+}
+
+/// How fast a producer keeps sending.
+pub fn send_rate(lang: Lang, count: u32, per: i64) -> String {
+    say(lang, "%0 every %1", "%1에 %0개", &[Arg::Text(&count), Arg::Text(&span(lang, per))]).text()
 }
 
 /// The same in full.

@@ -34,6 +34,8 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     let player = Player::open(LOST).map_err(|(line, error)| format!("line {line}: {error}"))?;
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     browser.wait_for("return playground.state().topics.orders?.length === 1")?;
+    press(&browser, Word::Menu.of(lang))?;
+    check("the tools", &format!("section({:?})", Word::Menu.of(lang)))?;
     press(&browser, Word::Compare.of(lang))?;
     check("what could have been different", "one('button', 'acks=all')?.disabled === false")?;
     press(&browser, "acks=all")?;
@@ -47,6 +49,10 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     check("its answer", "document.querySelector('[data-verdict=found]')")?;
     browser.press(&[key::ESCAPE])?;
 
+    for part in [Word::Details, Word::Facts, Word::Timeline] {
+        press(&browser, part.of(lang))?;
+    }
+    check("everything unfolded", "document.getElementById('console').checkVisibility()")?;
     press(&browser, Word::SpaceTime.of(lang))?;
     check("space-time", "document.querySelector('[data-line]')")?;
     browser.js("document.querySelector('[data-line][tabindex=\"0\"]').focus()")?;

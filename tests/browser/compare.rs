@@ -2,7 +2,7 @@
 
 use super::driver::{Browser, Options};
 use super::runs::open_file;
-use super::{Outcome, ensure, key, open_paused, time};
+use super::{Outcome, ensure, key, open_paused, time, tool, type_line};
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
@@ -27,7 +27,7 @@ fn press_on(browser: &Browser, element: &str) -> Outcome {
 fn what_could_have_been_different_is_listed() -> Outcome {
     // Why: "what if it had been acks=1?" took two runs and a good memory. The list says what would have changed before anybody opens it.
     let (browser, _site) = open_paused()?;
-    browser.click("one('button', 'Compare')")?;
+    tool(&browser, "Compare")?;
     browser.wait_for("return all('button', 'acks=1', section('Change one thing')).some((row) => !row.disabled)")?;
     browser.wait_for("return !section('Change one thing').querySelector('[aria-busy=true]')")?;
     let told = browser.js("return one('button', 'truncate=hw', section('Change one thing'))?.textContent ?? ''")?;
@@ -43,6 +43,8 @@ fn the_record_that_acks_all_would_have_kept() -> Outcome {
     // Why: whoever has just lost a record wants to see what would have saved it, and why. By keyboard alone, as everybody can.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
+    press_on(&browser, "one('button', 'Tools')")?;
+    browser.wait_for("return !!section('Tools')")?;
     press_on(&browser, "one('button', 'Compare')")?;
     browser.wait_for("return one('button', 'acks=all', section('Change one thing'))?.disabled === false")?;
     press_on(&browser, "one('button', 'acks=all', section('Change one thing'))")?;
@@ -75,7 +77,7 @@ fn the_record_that_acks_all_would_have_kept() -> Outcome {
     browser.click("one('button', 'acks=all', section('Change one thing'))")?;
     browser.wait_for("return !!one('row', 'lost after ack10', section('acks=all'))")?;
     browser.click("one('button', 'Keep B')")?;
-    browser.wait_for("return !!one('button', '0 lost after ack') && !!one('button', 'Runs: acks=all')")?;
+    browser.wait_for("return lost() === 0 && !!one('button', 'Runs: acks=all')")?;
     browser.click("one('button', 'Runs: acks=all')")?;
     browser.wait_for("return all('listitem', '', section('Runs')).some((run) => run.querySelector('button').title === 'lost')").map(|_| ())
 }
@@ -99,8 +101,7 @@ fn the_run_that_was_clicked_answers() -> Outcome {
     // Why: this run has lost the record that its twin kept. Whoever clicks it there was told that no broker has it.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
-    browser
-        .js("const line = one('textbox', 'A line of the scenario language'); line.value = 'twin acks=all'; line.form.requestSubmit()")?;
+    type_line(&browser, "twin acks=all")?;
     browser.wait_for("return !!one('group', 'B: ')?.querySelector('[data-offset=\"1\"][data-epoch=\"1\"]')")?;
     let click = |run: &str, element: &str| {
         browser
@@ -126,8 +127,7 @@ fn a_comparison_has_a_link() -> Outcome {
     // Why: "look, this setting makes the difference" is said to colleagues, who may hold a phone and read Korean.
     let (browser, site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
-    browser
-        .js("const line = one('textbox', 'A line of the scenario language'); line.value = 'twin acks=all'; line.form.requestSubmit()")?;
+    type_line(&browser, "twin acks=all")?;
     browser.wait_for(&both("this run, acks=1", "the same run, acks=all"))?;
     browser.wait_for("return one('list', 'Console')?.textContent.includes('lost after ack 0')")?;
     let link = browser.js("return playground.link()")?;

@@ -47,7 +47,8 @@ struct Driver {
 const SHELL: &str = "chromedriver --port=$0 >/dev/null 2>&1 & cat; kill $!; wait; sleep 1; rm -rf $1";
 
 /// What every script can use to find elements as people know them. `all` takes a role, the beginning of a name, and a place; `one` gives the first of
-/// these. `section` is the part of the page under a heading. `hit` and `hits` find what stands on the scene, by its `data-hit`.
+/// these. `section` is the part of the page under a heading. `hit` and `hits` find what stands on the scene, by its `data-hit`. `lost` is
+/// the bar's count of records lost after their ack.
 const FIND: &str = "
     const TAGS = {
         button: 'button, summary', checkbox: 'input[type=checkbox]', columnheader: 'th[scope=col]', combobox: 'select', complementary: 'aside',
@@ -60,6 +61,7 @@ const FIND: &str = "
     const section = (heading) => one('heading', heading)?.closest('section') ?? null;
     const hit = (thing) => document.querySelector(`[data-hit='${thing}']`);
     const hits = (kind) => [...document.querySelectorAll(`[data-hit^='${kind}/']`)];
+    const lost = () => parseInt(all('button', '', one('list', 'Cluster health') ?? null).at(-1)?.textContent ?? 0);
     const caption = () => [...document.querySelectorAll('[data-caption]')].find((sentence) => sentence.checkVisibility());";
 
 /// Browsers that no test uses at the moment: to start one and to compile the page in it takes longer than most tests.

@@ -1,6 +1,6 @@
 //! The insides of groups, and where keys go, by clicks alone.
 
-use super::{Outcome, ensure, open_paused, pass};
+use super::{Outcome, ensure, open_paused, pass, tool};
 use serde_json::json;
 
 #[test]
@@ -39,13 +39,17 @@ fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
 fn pasted_keys_are_placed_by_two_clients() -> Outcome {
     // Why: the same key in two partitions is found out in production otherwise.
     let (browser, _site) = open_paused()?;
-    browser.click("one('button', 'Keys')")?;
+    tool(&browser, "Keys")?;
     browser.wait_for("return all('button', '', one('group', 'Keys by partition')).length > 10")?;
     let paste = |keys: &str| {
         let script = "const field = document.getElementById('keys'); field.value = arguments[0]; \
                       field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
         browser.js_with(script, &[json!(keys)])
     };
+    // The other clients are folded until one is asked for.
+    ensure(browser.js("return !one('input', 'second client')")? == json!(true), || "it opens on the list of clients".into())?;
+    browser.click("one('button', 'Compare with another client')")?;
+    browser.click("all('input', 'second client')[1].closest('label')")?;
     // Java and librdkafka agree on the second key only.
     paste("TT0124\nTT0124\nglobex\numbrella\n")?;
     browser.wait_for("return all('button', '', one('group', 'Keys by partition')).length === 3")?;
@@ -55,12 +59,12 @@ fn pasted_keys_are_placed_by_two_clients() -> Outcome {
     let said = browser.js("return section('Where do my keys go?').querySelector('p').textContent")?;
     ensure(said.as_str().is_some_and(|said| said.starts_with(&format!("{differ} of 3 keys"))), || format!("{said} of {rows:?}"))?;
     // The same client twice agrees with itself.
-    browser.js("all('listitem', '', section('Clients'))[2].querySelectorAll('input')[1].click()")?;
+    browser.js("all('input', 'second client')[2].click()")?;
     browser.wait_for("return section('Where do my keys go?').querySelector('p').textContent.startsWith('Both clients agree')")?;
     // Ten thousand keys are no trouble, and partitions are added in the cluster.
     paste(&(0..10_000).map(|number| format!("user-{number}\n")).collect::<String>())?;
     browser.wait_for("return /10000 keys/.test(section('Where do my keys go?').querySelector('footer').textContent)")?;
-    browser.click("one('button', 'Do it in the cluster')")?;
+    browser.click("one('button', 'Apply to the cluster')")?;
     pass(&browser, 1)?;
     browser.wait_for("return playground.state().topics.orders.length === 6")?;
     browser.wait_for("return section('More partitions').querySelector('b').textContent === '6'").map(|_| ())

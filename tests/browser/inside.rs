@@ -1,12 +1,12 @@
 //! Opened things: clicks alone answer what people ask about clients.
 
 use super::driver::Browser;
-use super::{Outcome, ensure, open_paused, pass};
+use super::{Outcome, ensure, open_paused, pass, tool};
 use serde_json::json;
 
 /// Fills the form that begins with a heading, and sends it.
 fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> Outcome {
-    browser.click("one('button', 'Add')")?;
+    tool(browser, "Add")?;
     let script = "const form = one('heading', arguments[0]).closest('form'); \
                   for (const [name, value] of arguments[1]) form.elements[name].value = value; form.querySelector('button').click()";
     browser.wait_for(&format!("return !!one('heading', '{heading}')"))?;
@@ -17,7 +17,6 @@ fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> Outcome {
 fn one_transaction_is_committed_and_one_aborted() -> Outcome {
     // Why: people learn what read_committed hides by ending transactions themselves, and seeing the markers take offsets.
     let (browser, _site) = open_paused()?;
-    browser.js("playground.apply('rate p1 off')")?;
     fill(&browser, "Add a producer", &[("name", "pay"), ("transactional.id", "pay")])?;
     pass(&browser, 2)?;
     for end in ["Commit", "Abort"] {
@@ -64,7 +63,6 @@ fn records(state: &str, rest: &str) -> String {
 fn a_shared_record_is_delivered_twice() -> Outcome {
     // Why: "why did my group get this record again?" The answer is who had it, for how long, and how that ended.
     let (browser, _site) = open_paused()?;
-    browser.js("playground.apply('rate p1 off')")?;
     fill(&browser, "Add a consumer", &[("name", "s1"), ("group", "mailers"), ("group.protocol", "share")])?;
     pass(&browser, 20)?;
     browser.js("one('button', 'group mailers').click()")?;

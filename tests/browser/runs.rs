@@ -1,7 +1,8 @@
 //! Saved runs: reloading, undoing, links and files restore them, and the page works inside another one.
 
 use super::driver::{Browser, Options, Site};
-use super::{Outcome, SECOND, STANDS, ensure, is_as_natively, open_paused, pass, state};
+use super::{Outcome, SECOND, STANDS, ensure, is_as_natively, open_paused, pass, state, tool};
+use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::sim::EPOCH;
 use serde_json::{Value, json};
@@ -316,11 +317,13 @@ fn a_frame_shrinks_its_scene() -> Outcome {
 fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
     // Why: a blog or a course shows a run within its own text, and the page's security policy must not stand in the way.
     let site = Site::serve(&super::site())?;
+    let busy = Player::open(include_str!("../busy.txt")).map_err(|(line, error)| format!("line {line}: {error}"))?;
     let folder = std::env::temp_dir().join(format!("kafka-playground-frame-{}", std::process::id()));
     let page = format!(
         "<!doctype html><title>A blog</title><link rel=icon href=data:,><script>heard = []; onmessage = ({{ data }}) => heard.push(data)</script>\
-         <iframe width=720 height=560 src=\"{}?embed\"></iframe>",
-        site.lab()
+         <iframe width=720 height=560 src=\"{}?embed#{}\"></iframe>",
+        site.lab(),
+        link::link(&busy.lab, "", "")
     );
     std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(folder.join("index.html"), page)).map_err(|e| e.to_string())?;
     let blog = Site::serve(&folder)?;
@@ -333,7 +336,7 @@ fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
     ensure(browser.js(&events(0))? == json!(0), || "time runs before anybody asks".into())?;
     let post = |message: Value| browser.js_with("frames[0].postMessage(arguments[0], '*')", &[message]);
     post(json!({"playground": "seek", "time": 15 * SECOND}))?;
-    // The opening scene sends a record every three seconds.
+    // Its producer sends a record every three seconds.
     browser.wait_for(&events(11 * SECOND))?;
     post(json!({"playground": "play"}))?;
     browser.wait_for(&events(15 * SECOND))?;
@@ -347,7 +350,7 @@ fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
 fn a_name_that_no_link_could_hold_is_refused() -> Outcome {
     // Why: such a client was added, and from then on the run could be neither shared nor restored.
     let (browser, _site) = open_paused()?;
-    browser.click("one('button', 'Add')")?;
+    tool(&browser, "Add")?;
     browser.wait_for("return !!one('heading', 'Add a producer')")?;
     browser.js(
         "const form = one('heading', 'Add a producer').closest('form'); form.elements.name.value = 'old service'; form.requestSubmit()",

@@ -2,7 +2,7 @@
 
 use super::compare::LOST;
 use super::runs::open_file;
-use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state};
+use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state, tool};
 use crate::driver::{Browser, Options, Site, key};
 use serde_json::json;
 
@@ -61,7 +61,7 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
     browser.js("navigator.clipboard.writeText = async (text) => { window.copied = text }")?;
     browser.click("one('button', 'Copy link', section('Can this lose my data?'))")?;
     let link = browser.wait_for("return window.copied")?;
-    browser.click("one('button', 'Start over')")?;
+    tool(&browser, "Start over")?;
     browser.wait_for("return !!playground.state().topics.orders")?;
     browser.js_with("location.hash = new URL(arguments[0]).hash", &[link])?;
     browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promises broken')").map(|_| ())
@@ -103,16 +103,18 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
     browser.wait_for("return !!one('button', 'From 0:', section('How likely is it?'))")?;
     browser.click("one('button', 'From 0:', section('How likely is it?'))")?;
     browser.wait_for("return caption().textContent.includes('as good as lost')")?;
-    ensure(browser.js("return !!one('button', '0 lost after ack')")? == json!(true), || "it is lost already".into())?;
+    ensure(browser.js("return lost() === 0")? == json!(true), || "it is lost already".into())?;
     pass(&browser, 5)?;
-    browser.wait_for("return !one('button', '0 lost after ack')").map(|_| ())
+    browser.wait_for("return lost() > 0").map(|_| ())
 }
 
 #[test]
 fn says_in_korean_that_no_run_lost_anything() -> Outcome {
     // Why: that nothing was lost is a result too, and must claim no more than was counted. By keyboard alone.
     let (browser, _site): (Browser, Site) = open(&Options { language: "ko-KR", ..Options::default() })?;
-    browser.js("playground.pause(); one('button', '장애 영향').focus()")?;
+    browser.js("playground.pause()")?;
+    super::keep_sending(&browser)?;
+    browser.js("one('button', '장애 영향').focus()")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const way = one('button', '데이터를 잃을 수 있을까요?'); way?.focus(); return !!way")?;
     browser.press(&[key::ENTER])?;

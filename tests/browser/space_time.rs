@@ -1,7 +1,7 @@
 //! The run as lanes over time, and messages that somebody takes in hand.
 
 use super::driver::{Browser, key};
-use super::{Outcome, ensure, facts, number, open_paused, pass, state, time};
+use super::{Outcome, ensure, facts, number, open_paused, pass, state, time, unfold};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use serde_json::json;
@@ -20,6 +20,7 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     let (browser, site) = open_paused()?;
     let player = Player::open(TOO_LATE).map_err(|(line, error)| format!("line {line}: {error}"))?;
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
+    unfold(&browser, "Details")?;
     browser.wait_for("return playground.state().topics.orders?.length === 1 && !!one('button', 'Space-time')")?;
 
     // By keyboard alone: the lost record is selected, and its chain has the same numbers here and in the rail.
@@ -58,7 +59,7 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
                  return picture.width > 900 && words.every((words) => text.includes(words))";
     browser.wait_for("return typeof saved === 'object'")?;
     ensure(browser.js(saved)? == json!(true), || "the picture can't be read, or lacks words".into())?;
-    browser.click("one('button', 'Rack')")?;
+    browser.click("one('button', 'Cluster view')")?;
     browser.wait_for("return !one('region', 'Space-time') && hits('b').length === 3")?;
     let said = browser.console()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
@@ -66,7 +67,6 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
 
 /// Sends a record, and clicks in the middle of the line to its leader until its request comes by.
 fn take_in_hand(browser: &Browser) -> Outcome {
-    browser.js("playground.apply('rate p1 off')")?;
     pass(browser, 1)?;
     browser.js("one('button', 'Send').click()")?;
     let in_flight = "playground.state().messages.find((message) => message.api === 'Produce' && !message.response)";

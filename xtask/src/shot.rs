@@ -126,6 +126,7 @@ pub fn bench() -> Result<(), String> {
 /// The opening scene beside itself with `acks=1`.
 fn two_racks() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
+    browser.click("one('checkbox', 'Keep sending')")?;
     browser.js("const field = document.getElementById('console'); field.value = 'twin acks=1'; field.form.requestSubmit()")?;
     browser.wait_for("return !!one('group', 'B: ')")?;
     println!("two racks: {}", measure(&browser, "playground.play();")?);

@@ -17,6 +17,17 @@ pub(crate) fn set(name: &str, value: &str) -> bool {
     storage().is_some_and(|storage| storage.set_item(name, value).is_ok())
 }
 
+/// A switch that [`switch`] stored.
+pub(crate) fn is_on(name: &str, default: bool) -> bool {
+    get(name).map_or(default, |value| value == "on")
+}
+
+/// Stores a switch, and returns its new state.
+pub(crate) fn switch(name: &str, is_on: bool) -> bool {
+    _ = set(name, if is_on { "on" } else { "off" });
+    is_on
+}
+
 pub(crate) fn remove(name: &str) {
     if let Some(storage) = storage() {
         let _ = storage.remove_item(name);

@@ -19,6 +19,7 @@ impl Page {
             Act::Do(command) => run.give_by_hand(&command),
             Act::Routine(routine) => run.go_on(routine, &screen.ui.on),
             Act::Send(producer) => run.send(producer),
+            Act::KeepSending(producer) => run.toggle_stream(producer),
             Act::Next(producer, next) => run.choose(producer, next),
             Act::Power(broker) => {
                 if run.press_power(broker) {
@@ -35,6 +36,9 @@ impl Page {
             Act::Undo => run.undo(),
             Act::StartOver => {
                 run.session.borrow_mut().start_over();
+                if screen.open.page == RailPage::Menu {
+                    screen.open.page(RailPage::None);
+                }
                 screen.begin_again();
             }
             Act::Reread(back) => run.narration.reread(back),

@@ -1,11 +1,11 @@
-//! The top bar: name, adding, health, language, theme, help.
+//! The top bar: name, run, health, the ways to the questions, to "What if" and to the tools, language, theme, help.
 
 use crate::app::act::Setting;
 use crate::app::act::{Act, MainView, RailPage, Run, Share};
 use crate::app::panels::counted::numbers;
-use crate::app::panels::menu::languages;
+use crate::app::panels::menu::other_language;
 use crate::app::session::runs::view::Copied;
-use crate::app::ui::{Ui, aria, icon};
+use crate::app::ui::{Ui, aria, front_page, icon};
 use kafka_playground::scene::view::Health;
 use kafka_playground::text::{self, Word};
 use yew::prelude::*;
@@ -17,7 +17,10 @@ pub(crate) struct BarProps {
     pub(crate) run: AttrValue,
     /// It is the cluster of the server that this page comes from.
     pub(crate) is_live: bool,
-    pub(crate) health: Health,
+    /// The name links to the front page.
+    pub(crate) has_front_page: bool,
+    /// None while all is healthy.
+    pub(crate) health: Option<Health>,
     /// What the rail shows, for the buttons that open it.
     pub(crate) page: RailPage,
     /// What the stage shows.
@@ -32,18 +35,16 @@ pub(crate) struct BarProps {
 
 #[function_component]
 pub(crate) fn Bar(props: &BarProps) -> Html {
-    let BarProps { ui, run, is_live, health, page, main, answered, copied, is_hinted } = props;
+    let BarProps { ui, run, is_live, has_front_page, health, page, main, answered, copied, is_hinted } = props;
     let is_open = |target: RailPage| aria(*page == target);
     let open = |target: RailPage| ui.act(Act::Open(if *page == target { RailPage::None } else { target }));
     let help = ui.say(Word::Help);
-    // Both show the cluster.
-    let main = if *main == MainView::SpaceTime { MainView::Cluster } else { *main };
     html! {
         <header class="bar">
             <h1>
-                <button type="button" class="bar-home" title={ui.say(Word::Cluster)} onclick={ui.act(Act::Go(MainView::Cluster))}>
+                <a class="bar-home" href={has_front_page.then(|| front_page(ui.lang))}>
                     { logo() }<b>{ "Kafka " }<span>{ "Playground" }</span></b>
-                </button>
+                </a>
             </h1>
             <button type="button" class="text-button bar-run" aria-expanded={is_open(RailPage::Runs)} onclick={open(RailPage::Runs)}>
                 <span class="visually-hidden">{ ui.say(Word::Runs) }{ ": " }</span>
@@ -53,16 +54,10 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
                 <span class="run-name">{ run }</span>
                 { icon("down") }
             </button>
-            <button type="button" class="text-button bar-add" aria-expanded={is_open(RailPage::Add)} onclick={open(RailPage::Add)}>
-                { icon("plus") }<span>{ ui.say(Word::Add) }</span>
-            </button>
             { share(ui, copied.as_ref()) }
-            <nav class="bar-views" aria-label={ui.say(Word::Views)}>
-                { way_to(ui, main, MainView::Cluster, Word::Cluster) }
-                { way_to(ui, main, MainView::Keys, Word::WhichPartition) }
-                { way_to(ui, main, MainView::InOut, Word::InOut) }
-                { way_to(ui, main, MainView::Incident, Word::YourIncident) }
-            </nav>
+            if !matches!(main, MainView::Cluster | MainView::SpaceTime) {
+                <button type="button" class="button bar-back" onclick={ui.act(Act::Go(MainView::Cluster))}>{ icon("back") }{ ui.say(Word::Cluster) }</button>
+            }
             <span class="grow" />
             { numbers(ui, *health, *page) }
             <button type="button" class="button bar-questions" aria-expanded={is_open(RailPage::Questions)} onclick={open(RailPage::Questions)}>
@@ -77,7 +72,10 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
             <button type="button" class="button bar-what-if" aria-expanded={is_open(RailPage::WhatIf)} onclick={open(RailPage::WhatIf)}>
                 { ui.say(Word::WhatIf) }
             </button>
-            { languages(ui) }
+            <button type="button" class="text-button bar-menu" aria-expanded={is_open(RailPage::Menu)} onclick={open(RailPage::Menu)}>
+                { icon("menu") }<span>{ ui.say(Word::Menu) }</span>
+            </button>
+            { other_language(ui) }
             <span class="bar-theme">{ ui.icon_button("theme", Word::Theme, Act::Set(Setting::Theme)) }</span>
             <button
                 type="button"
@@ -88,15 +86,6 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
                 onclick={open(RailPage::Help)}
             >
                 <b>{ "?" }</b>
-            </button>
-            <button
-                type="button"
-                class="icon-button bar-menu"
-                aria-expanded={is_open(RailPage::Menu)}
-                aria-label={ui.say(Word::Menu)}
-                onclick={open(RailPage::Menu)}
-            >
-                { icon("menu") }
             </button>
         </header>
     }
@@ -111,14 +100,6 @@ fn share(ui: &Ui, copied: Option<&Copied>) -> Html {
             if let Some(copied) = copied {
                 <b class="bar-copied">{ text::copied(ui.lang, &copied.at) }</b>
             }
-        </button>
-    }
-}
-
-fn way_to(ui: &Ui, now: MainView, main: MainView, word: Word) -> Html {
-    html! {
-        <button type="button" class="bar-view" aria-current={(now == main).then_some("page")} onclick={ui.act(Act::Go(main))}>
-            { ui.say(word) }
         </button>
     }
 }

@@ -1,8 +1,8 @@
 //! The page's address and the browser's history: a link opens a run, and Back leads to the view or the run before.
 
 use super::Page;
-use crate::app::act::{MainView, RailPage, Run, Selected, Sheet, Tab};
-use crate::app::browser::storage;
+use crate::app::act::{Act, MainView, RailPage, Run, Selected, Sheet, Tab};
+use crate::app::browser::{parameter, storage};
 use crate::app::panels::selection::names;
 use crate::app::panels::{questions, runs};
 use crate::app::screen::Screen;
@@ -100,6 +100,20 @@ impl Page {
         true
     }
 
+    /// Opens the panel that the address names with `open=`, and takes the parameters out of it: a reload would apply them again.
+    pub(super) fn open_named_panel(&mut self) {
+        match parameter("open").as_deref() {
+            Some("questions") => self.act(Act::Open(RailPage::Questions)),
+            Some("search") => self.act(Act::Open(RailPage::Search)),
+            Some("application") => self.act(Act::Open(RailPage::Connect)),
+            None if parameter("lang").is_none() => return,
+            _ => {}
+        }
+        if let Some((history, window)) = history().zip(web_sys::window()) {
+            _ = history.replace_state_with_url(&JsValue::NULL, "", window.location().pathname().ok().as_deref());
+        }
+    }
+
     fn step(&self) -> Step {
         let Screen { run, open, .. } = &self.screen;
         let session = run.session.borrow();
@@ -167,6 +181,9 @@ impl Page {
         let screen = &mut self.screen;
         screen.run.selected = selected;
         (screen.open.main, screen.open.page) = (place.main, if is_gone { RailPage::None } else { place.page });
+        if screen.open.page != RailPage::None {
+            screen.open.tab = Tab::Selected;
+        }
         self.compare(place.twin.as_deref());
         let screen = &mut self.screen;
         if place.page == RailPage::Questions {
@@ -181,7 +198,7 @@ impl Page {
     pub(super) fn remember_place(&mut self) {
         let (Screen { run, open, settings, .. }, questions) = (&self.screen, &self.panels.questions);
         let page = match open.page {
-            RailPage::Counted(_) => RailPage::None,
+            RailPage::Counted(_) | RailPage::Menu => RailPage::None,
             // One that has its outcome isn't asked again.
             RailPage::Question => RailPage::Questions,
             // Names are looked up in this run.

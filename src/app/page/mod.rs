@@ -11,7 +11,7 @@ use crate::app::browser::frames::Frames;
 use crate::app::browser::listener::Listener;
 use crate::app::browser::panic_report;
 use crate::app::js::{self, Change};
-use crate::app::panels::{Panels, questions, runs};
+use crate::app::panels::{Panels, help, questions, runs};
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
 use crate::app::session::Session;
@@ -95,6 +95,7 @@ impl Component for Page {
             session.restore();
         }
         session.player.playing &= session.player.lab.is_followed() || !settings.is_still && !settings.is_embedded;
+        session.is_held = settings.is_still || settings.is_embedded;
         let is_held_back = session.runs.is_held_back;
         let run = RunView::new(session, link.callback(Msg::Size), &link.callback(Msg::RackSize), &link.callback(Msg::Act));
         js::focus(run.session.clone(), link.callback(Msg::Changed));
@@ -117,8 +118,11 @@ impl Component for Page {
         if !page.open_link() && !is_held_back && !page.screen.settings.is_embedded {
             page.restore_place();
         }
-        page.remember_way();
         page.refresh(0);
+        if !page.screen.settings.is_embedded {
+            page.open_named_panel();
+        }
+        page.remember_way();
         page.wake();
         page
     }
@@ -173,6 +177,12 @@ impl Component for Page {
         let is_alone = run.inside.opened().is_none() && !run.racks.is_open();
         let is_whole_run = matches!(open.main, MainView::Cluster | MainView::SpaceTime) && is_alone;
         let (apart, bar) = run.session.borrow().bar(ui).filter(|_| open.main != MainView::Incident).unzip();
+        // Questions and comparisons are about such details.
+        let is_detailed = settings.has_details || run.timeline.is_story || run.racks.is_open();
+        let question = panels.questions.foot(screen).filter(|_| !run.racks.is_open());
+        let has_front_page = !settings.is_embedded && run.session.borrow().live.is_none();
+        let is_scene = is_whole_run && open.main == MainView::Cluster;
+        let has_lead = has_front_page && is_scene && !is_detailed && question.is_none() && run.session.borrow().runs.is_opening();
         html! {
             <>
                 <a class="skip-link" href="#stage">{ ui.say(Word::Skip) }</a>
@@ -180,6 +190,7 @@ impl Component for Page {
                     {ui}
                     run={panels.past(screen).map_or_else(|| run.name(), AttrValue::from)}
                     is_live={run.session.borrow().runs.view.is_live && open.main != MainView::Incident}
+                    {has_front_page}
                     health={panels.health(screen)}
                     page={open.page}
                     main={open.main}
@@ -187,24 +198,30 @@ impl Component for Page {
                     answered={panels.questions.answered()}
                     is_hinted={panels.questions.is_hinted()}
                 />
-                <main class={classes!("stage", class, apart)} id="stage" tabindex="-1">
+                <main class={classes!("stage", class, apart, is_detailed.then_some("is-detailed"))} id="stage" tabindex="-1">
                     { bar.unwrap_or_default() }
                     if let Some(notice) = &screen.notice {
                         <NoticeBar {ui} notice={notice.clone()} headline={&run.narration.headline} />
                     }
-                    if is_whole_run {
+                    if is_scene && !run.timeline.is_story {
+                        { run.partitioner_note(ui).unwrap_or_default() }
+                    }
+                    if is_whole_run && (settings.has_details || !is_scene) {
                         { space_time::switch(ui, open.main) }
                     }
                     { in_its_place.unwrap_or_default() }
                     { run.stage(ui) }
-                    { panels.questions.foot(screen).filter(|_| !run.racks.is_open()).unwrap_or_else(|| run.caption(ui, settings.has_background)) }
+                    { question.unwrap_or_else(|| run.caption(ui, settings.has_background)) }
+                    if has_lead {
+                        { help::introduction(ui) }
+                    }
                 </main>
                 if open.main == MainView::Incident {
                     { panels.incident.rail(ui, open.page.is_about_the_page().then(|| panels.view(screen))) }
                     { panels.incident.dock(ui) }
                 } else {
                     { panels.rail(screen) }
-                    { run.dock(ui, open.sheet) }
+                    { run.dock(ui, settings, open) }
                 }
                 <Gloss {ui} />
                 <p class="visually-hidden" role="status" aria-live="polite">{ &screen.status.0 }</p>

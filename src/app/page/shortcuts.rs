@@ -11,6 +11,7 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::world::InHand;
 use kafka_playground::world::command::{Acknowledgement, Command, NodeName};
 use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::spawn_local;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
 /// The act of a key, if it is a shortcut here.
@@ -154,7 +155,8 @@ fn anywhere(key: &str, selected: Option<&Selected>, view: &ClusterView) -> Optio
         "Enter" => Act::Questions(Questions::Next),
         "?" => Act::Open(RailPage::Help),
         "/" => {
-            focus_first("#console");
+            // The console may be folded until the page is drawn again.
+            spawn_local(async { focus_first("#console") });
             Act::Tab(Tab::Console)
         }
         _ => return None,

@@ -1,7 +1,7 @@
 //! What a counter of the bar counts: each partition or record, to be selected.
 
 use crate::app::act::{Act, RailPage, Selected};
-use crate::app::ui::{Ui, aria, explained};
+use crate::app::ui::{Ui, aria, explained, icon};
 use kafka_playground::scene::view::{ClusterView, Counter, Health};
 use kafka_playground::text::{Rich, Word, ids};
 use kafka_playground::world::fate::RecordLedger;
@@ -20,8 +20,11 @@ fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
     ]
 }
 
-/// The counters as buttons that open their lists.
-pub(crate) fn numbers(ui: &Ui, health: Health, page: RailPage) -> Html {
+/// The counters as buttons that open their lists. Without any, all is healthy.
+pub(crate) fn numbers(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
+    let Some(health) = health else {
+        return html! { <p class="health is-good">{ icon("check") }{ ui.say(Word::AllHealthy) }</p> };
+    };
     let number = |(counter, count, name, _): (Counter, usize, Word, Word)| {
         let list = RailPage::Counted(counter);
         let is_open = page == list;

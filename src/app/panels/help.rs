@@ -1,9 +1,9 @@
 //! Help, keys and Kafka's words, in the rail: the scene stays in sight.
 
-use super::menu::switches;
-use crate::app::act::{Act, RailPage};
-use crate::app::ui::Ui;
+use super::menu::switch;
+use crate::app::act::{Act, RailPage, Setting};
 use crate::app::ui::settings::Settings;
+use crate::app::ui::{Ui, front_page};
 use kafka_playground::text::{Term, Word};
 use yew::prelude::*;
 
@@ -37,10 +37,18 @@ const KEYS: [(&str, Word); 27] = [
     ("R", Word::KeyReplay),
 ];
 
-pub(crate) fn help(ui: &Ui, settings: &Settings) -> Html {
+/// What Kafka is for, with a link to the front page.
+pub(crate) fn introduction(ui: &Ui) -> Html {
+    html! { <p class="introduction">{ ui.say(Word::WhatKafkaIs) }{ " " }<a href={front_page(ui.lang)}>{ ui.say(Word::ReadIntroduction) }</a></p> }
+}
+
+pub(crate) fn help(ui: &Ui, settings: &Settings, has_front_page: bool) -> Html {
     html! {
         <section class="panel help">
             { ui.title(Word::Help, Html::default()) }
+            if has_front_page {
+                { introduction(ui) }
+            }
             <p>{ ui.say(Word::HelpLead) }</p>
             <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Reading))}>{ ui.say(Word::HowToRead) }</button>
             { " " }
@@ -61,7 +69,8 @@ pub(crate) fn help(ui: &Ui, settings: &Settings) -> Html {
             </dl>
             <p><a href={format!("differences.html#{}", ui.lang.tag())}>{ ui.say(Word::Differences) }</a></p>
             <h3>{ ui.say(Word::Settings) }</h3>
-            { switches(ui, settings) }
+            { switch(ui, Word::Background, settings.has_background, Setting::Background) }
+            { switch(ui, Word::SingleKeys, settings.has_single_keys, Setting::SingleKeys) }
         </section>
     }
 }

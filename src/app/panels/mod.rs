@@ -99,7 +99,7 @@ impl Panels {
             RailPage::NewCluster => html! { <NewCluster {ui} /> },
             RailPage::Add => html! { <Add {ui} view={&self.selection.forms} /> },
             RailPage::Connect => self.connect.view(screen),
-            RailPage::Help => help(ui, settings),
+            RailPage::Help => help(ui, settings, session.live.is_none()),
             RailPage::Questions => self.questions.shelf(ui),
             RailPage::Question => self.questions.panel(screen),
             RailPage::Metrics => self.metrics.view(ui),
@@ -107,7 +107,7 @@ impl Panels {
                 let list = counted(ui, counter, &run.scene.view, &session.player.lab.world().ledger);
                 html! { <>{ list }{ (counter == Counter::LostAfterAck).then(|| self.search.entry(ui)) }</> }
             }
-            RailPage::Menu => menu(ui, settings, open.main, self.health(screen)),
+            RailPage::Menu => menu(screen, self.health(screen)),
             RailPage::None if open.main == MainView::Keys => self.keys.detail(ui),
             RailPage::None if open.main == MainView::InOut => in_out::view::note(ui),
             RailPage::None => Html::default(),
@@ -131,9 +131,13 @@ impl Panels {
         self.incident.name().filter(|_| screen.open.main == MainView::Incident)
     }
 
-    /// The counters of the cluster that the stage is about.
-    pub(crate) fn health(&self, screen: &Screen) -> Health {
-        if screen.open.main == MainView::Incident { self.incident.health() } else { screen.run.scene.view.health }
+    /// The counters of the cluster that the stage is about; none while all is healthy.
+    pub(crate) fn health(&self, screen: &Screen) -> Option<Health> {
+        if screen.open.main == MainView::Incident {
+            return Some(self.incident.health());
+        }
+        let cluster = &screen.run.scene.view;
+        (!cluster.is_healthy()).then_some(cluster.health)
     }
 }
 

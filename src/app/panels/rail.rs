@@ -1,4 +1,4 @@
-//! The rail: reading aid or selection above, facts, console; a drawer on tablets, a sheet with tabs on telephones.
+//! The rail: a page above, then events and console, folded until one is asked for; a drawer on tablets, a sheet with tabs on telephones.
 
 use super::forms::SendForm;
 use super::{Panels, name};
@@ -37,8 +37,10 @@ impl Panels {
             let act = if tab == which && sheet != Sheet::Peek { Act::Sheet(sheet.larger()) } else { Act::Tab(which) };
             html! { <button type="button" role="tab" aria-selected={aria(tab == which)} onclick={ui.act(act)}>{ ui.say(word) }</button> }
         };
+        // The console says why a command was refused.
+        let folded = (open.is_folded() && run.refused.is_none()).then_some("is-folded");
         html! {
-            <aside class={classes!("rail", tab_class, extent)} aria-label={ui.say(Word::Details)}>
+            <aside class={classes!("rail", tab_class, extent, folded, open.has_events.then_some("has-events"))} aria-label={ui.say(Word::Details)}>
                 { handle(ui, sheet) }
                 <div class="rail-tabs" role="tablist" aria-label={ui.say(Word::Details)}>
                     { choice(Tab::Facts, Word::Facts) }
@@ -48,7 +50,9 @@ impl Panels {
                 </div>
                 <div ref={whole} class="rail-content">
                     <div ref={upper} class="rail-upper">{ self.view(screen) }</div>
-                    { self.facts.view(screen) }
+                    if open.has_events {
+                        { self.facts.view(screen) }
+                    }
                     <div class="rail-send panel">
                         if open.has_send_form {
                             <SendForm {ui} view={&self.selection.forms} answer={last_sent(ui, &run.scene.view)} />

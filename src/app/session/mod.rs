@@ -33,6 +33,8 @@ pub(crate) type Answer = oneshot::Receiver<Vec<String>>;
 pub(crate) struct Session {
     pub player: Player,
     pub speed: Speed,
+    /// The user paused, or prefers no motion. Otherwise the first act in a run starts its time.
+    pub is_held: bool,
     /// This run's place among those that can be returned to.
     pub runs: runs::RunsState,
     /// The cluster of the server that this page comes from.
@@ -62,6 +64,7 @@ impl Default for Session {
         Session {
             player: opening(),
             speed: Speed::Director,
+            is_held: false,
             runs: runs::RunsState::new(),
             live: None,
             view: String::new(),
@@ -73,10 +76,23 @@ impl Default for Session {
 
 fn opening() -> Player {
     // The scene is the program's own; a test runs it.
-    Player::open(OPENING).unwrap_or_else(|(line, error)| panic!("line {line} of the opening scene: {error}"))
+    let mut player = Player::open(OPENING).unwrap_or_else(|(line, error)| panic!("line {line} of the opening scene: {error}"));
+    player.playing = false;
+    player
 }
 
 impl Session {
+    /// Whether time runs, or only waits for the first act.
+    fn may_play(&self) -> bool {
+        let Player { lab, playing, .. } = &self.player;
+        *playing || !self.is_held && lab.acts(lab.opening()).next().is_none()
+    }
+
+    /// Plays or pauses because the user asks for it.
+    pub(crate) fn set_playing(&mut self, is_playing: bool) {
+        (self.player.playing, self.is_held) = (is_playing, !is_playing);
+    }
+
     /// Gives a command at the playhead. In the past this starts a branch.
     pub(crate) fn give(&mut self, command: &Command) -> Result<Answer, LineError> {
         // Runs are kept and shared as text. A form can make a command that has no line, such as a client with a blank in its name.
@@ -91,7 +107,10 @@ impl Session {
         let lab = &self.player.lab;
         let before = (lab.is_in_past() || lab.is_followed()).then(|| self.player.clone());
         let shared = lab.applied();
+        let may_play = self.may_play();
         let id = self.player.lab.apply(command).map_err(LineError::Refused)?;
+        // Most commands have their answer only after some time.
+        self.player.playing |= may_play && !matches!(command, Command::Describe(_));
         if let Some(before) = before {
             self.branched(before, shared);
             // Commands that lay ahead belong to the run that was left, and one of them had this number.
@@ -110,7 +129,7 @@ impl Session {
             Typed::Command(command) => Given::Command(self.give(&command)?),
             Typed::Scene(player) => {
                 let mut player = *player;
-                player.playing = self.player.playing;
+                player.playing = self.may_play();
                 self.open(player, Source::Cluster);
                 Given::Scene
             }
@@ -253,7 +272,7 @@ impl Session {
     /// Begins a run of another scene. A scene that can't be played changes nothing: the error names its line.
     pub(crate) fn load(&mut self, scene: &str, source: Source) -> Result<(), (usize, LineError)> {
         let mut player = Player::open(scene)?;
-        player.playing = self.player.playing;
+        player.playing = self.may_play();
         self.open(player, source);
         Ok(())
     }

@@ -84,7 +84,7 @@ fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
         </>
     };
     html! {
-        <ul class="legend" aria-label={ui.say(Word::LegendSwitch)}>
+        <ul class="legend detail" aria-label={ui.say(Word::LegendSwitch)}>
             { entry(Word::Record, html! { <rect class="flight-record" x="4" y="4" width="12" height="12" rx="1.5" /> }) }
             { entry(Word::Ack, ack) }
             { entry(Word::Fetch, html! { <path class="flight-fetch" d="M7 5l5 5l-5 5" /> }) }

@@ -10,7 +10,7 @@ use kafka_playground::scene::layout::{Fold, Rect, Zoom};
 use kafka_playground::scene::measure::{Face, fitted, width};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::{BrokerState, BrokerView};
-use kafka_playground::text::{Word, broker_state, leads, led, partition_number, power_name, so_many_of, still_leader};
+use kafka_playground::text::{Word, broker_state, leads, led, partition_numbers, power_name, so_many_of, still_leader};
 use yew::prelude::*;
 
 impl Rack<'_> {
@@ -22,12 +22,14 @@ impl Rack<'_> {
         }
         // A broker without a process that is counted out leads nothing; that it is counted out says more.
         let is_counted_out = broker.state == BrokerState::Down && broker.fenced;
-        let list = self.lead_list(broker);
-        let (duty, spoken) = match broker.state {
-            _ if is_counted_out => (ui.say(Word::Fenced).to_owned(), None),
-            BrokerState::Down if !list.is_empty() => (led(ui.lang, &list), Some(still_leader(ui.lang, &list))),
-            _ => (leads(ui.lang, &list), None),
+        let describe = |list: &str| match broker.state {
+            _ if is_counted_out => ui.say(Word::Fenced).to_owned(),
+            BrokerState::Down if !list.is_empty() => led(ui.lang, list),
+            _ => leads(ui.lang, list),
         };
+        let [list, short_list] = self.lead_lists(broker);
+        let spoken = (broker.state == BrokerState::Down && !is_counted_out && !list.is_empty()).then(|| still_leader(ui.lang, &list));
+        let duty = describe(&list);
         let mut label = format!("broker-{}, {}, {}", broker.id, ui.say(broker_state(broker.state)), spoken.as_ref().unwrap_or(&duty));
         if broker.controller {
             label = format!("{label}, {}", ui.say(Word::Controller));
@@ -35,6 +37,9 @@ impl Rack<'_> {
         if let Some(rack) = &broker.rack {
             label = format!("{label}, {} {rack}", ui.say(Word::Rack));
         }
+        // The estimate holds for wide fonts, and the first column has some room to spare.
+        let room = if layout.fold == Fold::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
+        let duty = if width(&duty, Face::Sans, 10.5) <= room { duty } else { describe(&short_list) };
         let Rect { x, y, w, h } = anatomy.face;
         html! {
             <>
@@ -105,7 +110,7 @@ impl Rack<'_> {
     fn headline(&self, at: Rect, broker: &BrokerView, duty: String) -> Html {
         let anatomy = self.layout.anatomy;
         let (class, last) = match broker.state {
-            BrokerState::Alive => ("text-11 dim", duty),
+            BrokerState::Alive => ("text-11 dim detail", duty),
             state => (state_class(state), self.ui.say(broker_state(state)).to_owned()),
         };
         // The port says nothing that a rack would not say better.
@@ -116,7 +121,7 @@ impl Rack<'_> {
                 { lamp(broker.state, at.x + 14.0, at.y + anatomy.lamp) }
                 <text class="text-12" x={n(at.x + anatomy.text_x)} y={n(at.y + anatomy.name)}>
                     <tspan class="strong">{ "broker-" }{ broker.id }</tspan>
-                    <tspan class="dim">{ more }</tspan>
+                    <tspan class={classes!("dim", broker.rack.is_none().then_some("detail"))}>{ more }</tspan>
                 </text>
                 <text {class} text-anchor="end" x={n(at.right() - 42.0)} y={n(at.y + anatomy.leads)}>{ last }</text>
             </>
@@ -149,7 +154,8 @@ impl Rack<'_> {
         let (layout, anatomy) = (self.layout, self.layout.anatomy);
         let (x, last) = (n(at.x + anatomy.text_x), at.y + anatomy.leads);
         let (class, words) = match broker.disk_latency {
-            0 => ("text-11 dim", duty),
+            0 if broker.state == BrokerState::Alive => ("text-10 dim detail", duty),
+            0 => ("text-10 dim", duty),
             _ => ("text-11 fault-text", self.ui.say(Word::SlowDiskState).to_owned()),
         };
         html! {
@@ -157,7 +163,7 @@ impl Rack<'_> {
                 <text class="text-13" x={x.clone()} y={n(at.y + anatomy.name)}>
                     <tspan class="strong">{ "broker-" }{ broker.id }</tspan>
                     if layout.fold != Fold::Half {
-                        <tspan class="dim text-12">{ port(broker) }</tspan>
+                        <tspan class="dim text-12 detail">{ port(broker) }</tspan>
                     }
                 </text>
                 { self.state(at, broker) }
@@ -203,16 +209,18 @@ impl Rack<'_> {
         }
     }
 
-    /// The partitions a broker leads: the numbers of an only topic's with runs folded; of several topics, how many of all.
-    fn lead_list(&self, broker: &BrokerView) -> String {
+    /// The partitions a broker leads, in full and in short: the numbers of an only topic's with runs folded; of several topics, how many of all.
+    fn lead_lists(&self, broker: &BrokerView) -> [String; 2] {
+        let (lang, count) = (self.ui.lang, broker.leads.len());
+        if count == 0 {
+            return Default::default();
+        }
         if self.layout.topics.len() > 1 {
-            let (led, all) = (broker.leads.len(), self.view.partitions().count());
-            return if led == 0 { String::new() } else { so_many_of(self.ui.lang, led, all) };
+            let share = so_many_of(lang, count, self.view.partitions().count());
+            return [share.clone(), share];
         }
-        match &broker.leads[..] {
-            [only] => partition_number(self.ui.lang, only.partition),
-            all => number_runs(all.iter().map(|partition| partition.partition), 3),
-        }
+        let numbers = number_runs(broker.leads.iter().map(|partition| partition.partition), 3);
+        [partition_numbers(lang, &numbers, count), numbers]
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::hit::Hit;
 use super::outside_card::{head, library};
-use super::pieces::{number_runs, partition_name};
+use super::pieces::{client_kind, number_runs, partition_name};
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, XHTML, aria, icon, label};
 use kafka_playground::scene::layout::Card;
@@ -49,7 +49,7 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
         <div xmlns={XHTML}>
             <div class="group-head">
                 { name }
-                <span class={if is_rebalancing { "warn" } else { "dim" }}>{ ui.say(state) }</span>
+                <span class={if is_rebalancing { "warn" } else if state == Word::Stable { "dim detail" } else { "dim" }}>{ ui.say(state) }</span>
             </div>
             if *card == Card::Full {
                 { members }
@@ -93,7 +93,7 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: Card, is_selected: bo
                     { library(&view.library) }
                 } else {
                     <div class="client-head">
-                        { name }
+                        { client_kind(ui.say(Word::Consumer), &view.name) }{ name }
                         if !view.up {
                             <span class="client-state bad">{ ui.say(Word::Down) }</span>
                         }
@@ -108,10 +108,11 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: Card, is_selected: bo
         <div xmlns={XHTML} class={classes!("consumer-line", state)} data-hit={hit}>
             if view.is_outside {
                 { icon("plug") }
+            } else {
+                { client_kind(ui.say(Word::Consumer), &view.name) }
             }
             { name }
-            <span class="dim consumer-line-reads">{ ui.say(Word::Reads) }</span>
-            <span class="num dim">{ partition_numbers(&view.positions) }</span>
+            <span class="num dim consumer-line-reads">{ ui.say(Word::Reads) }{ " " }{ partition_numbers(&view.positions) }</span>
             if total > 0 {
                 { lag(ui, total) }
             }
@@ -129,8 +130,8 @@ pub(crate) fn positions(ui: &Ui, list: &[PositionView]) -> Html {
             <thead>
                 <tr>
                     <th scope="col">{ ui.say(Word::Reads) }</th>
-                    <th scope="col">{ ui.say(Word::Next) }</th>
-                    <th scope="col">{ label(ui.say(Word::Lag)) }</th>
+                    <th scope="col"><span class="detail">{ ui.say(Word::Next) }</span></th>
+                    <th scope="col"><span class="detail">{ label(ui.say(Word::Lag)) }</span></th>
                 </tr>
             </thead>
             <tbody>
@@ -140,7 +141,7 @@ pub(crate) fn positions(ui: &Ui, list: &[PositionView]) -> Html {
                         if let Some(failed) = &position.failed {
                             <td class="bad" colspan="2">{ failure(ui, failed) }</td>
                         } else {
-                            <td class="num">{ position.next.map_or_else(|| "–".to_owned(), |next| next.to_string()) }</td>
+                            <td class="num"><span class="detail">{ position.next.map_or_else(|| "–".to_owned(), |next| next.to_string()) }</span></td>
                             <td>{ lag(ui, position.lag) }</td>
                         }
                     </tr>
@@ -160,7 +161,7 @@ fn failure(ui: &Ui, failed: &NoAnswer) -> Html {
 /// A lag: a record square and how many records.
 fn lag(ui: &Ui, records: i64) -> Html {
     html! {
-        <span class="lag" role="img" aria-label={lag_name(ui.lang, records)}>
+        <span class={classes!("lag", (records == 0).then_some("detail"))} role="img" aria-label={lag_name(ui.lang, records)}>
             if records > 0 {
                 <i />
             }

@@ -56,8 +56,8 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
     };
     let (to_send, to_fail) = (ui.say(Word::HintSend), ui.say(Word::HintFail));
     let send = layout.send_hint(bubble_width(to_send)).filter(|_| has_send);
-    // Beside the rack there is room for both at once.
-    let has_power = has_power && (!has_send || layout.fold == Fold::Wide);
+    // One hint at a time.
+    let has_power = has_power && !has_send;
     // Any broker that runs will do where there is no room beside the one that matters.
     let runs = |row: &usize| props.view.brokers.get(*row).is_some_and(|broker| broker.state != BrokerState::Down);
     let rows = next_leader(props, node_index).into_iter().chain(0..layout.rows.len()).filter(runs);
@@ -65,10 +65,10 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
     html! {
         <>
             if let Some(at) = send {
-                { bubble(true, at, to_send) }
+                { bubble(at, to_send) }
             }
             if let Some(at) = power {
-                { bubble(!has_send, at, to_fail) }
+                { bubble(at, to_fail) }
             }
             if *hint == Hint::Guess {
                 { guess(props, node_index).unwrap_or_default() }
@@ -107,7 +107,7 @@ fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     // A telephone has no room between the rows; the same stands under the rack.
     let is_first = node_index.row(led.broker) == Some(0);
     let (y, tip) = if is_first { (row.bottom() + 14.0, row.bottom() - 2.0) } else { (row.y - 42.0, row.y + 2.0) };
-    (layout.fold != Fold::Narrow).then(|| bubble(true, (Rect::new(x, y, width, 28.0), Point::new(lane.middle_x(), tip)), word))
+    (layout.fold != Fold::Narrow).then(|| bubble((Rect::new(x, y, width, 28.0), Point::new(lane.middle_x(), tip)), word))
 }
 
 /// How wide a bubble with these words is.
@@ -118,11 +118,11 @@ fn bubble_width(words: &str) -> f64 {
 const BUBBLE_INSET: f64 = 10.0;
 
 /// It has no number: those belong to the steps of "Why?".
-fn bubble(is_strong: bool, (at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
+fn bubble((at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
     let edge = n(if tip.y < at.y { at.y + 0.8 } else { at.bottom() - 0.8 });
     let beak = format!("M{} {edge}L{} {}L{} {edge}", n(tip.x - 6.0), n(tip.x), n(tip.y), n(tip.x + 6.0));
     html! {
-        <g class={classes!("hint", is_strong.then_some("strong"))} aria-hidden="true">
+        <g class="hint" aria-hidden="true">
             { rect("hint-bubble", at, "6") }
             <path class="hint-tip" d={beak} />
             <text class="text-12 hint-text" text-anchor="middle" x={n(at.middle_x())} y={n(at.middle_y() + 4.3)}>{ words.into() }</text>

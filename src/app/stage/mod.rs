@@ -168,7 +168,7 @@ impl Component for Stage {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let StageProps { ui, layout, side, canvas, .. } = ctx.props();
+        let StageProps { ui, layout, side, canvas, hint, .. } = ctx.props();
         let link = ctx.link();
         let fold = match layout.fold {
             Fold::Wide => "fold-wide",
@@ -189,7 +189,7 @@ impl Component for Stage {
                     onkeydown={link.callback(StageMsg::Key)}
                     onfocusin={link.callback(StageMsg::Focus)}
                 >
-                    <g class={fold}>
+                    <g class={classes!(fold, (*hint == Hint::Guess).then_some("is-asking"))}>
                         { match side {
                             Some(side) => side_of(ctx.props(), side, self.cell),
                             None => self.scene(ctx.props()),
@@ -258,7 +258,7 @@ fn lanes(props: &StageProps) -> Html {
                 }
             }
             for (head, topic) in layout.topics.iter().zip(&view.topics) {
-                { rows::topic_head(ui, head, topic, layout) }
+                { rows::topic_head(ui, head, topic, layout, *selected == Some(Selected::Topic(topic.name.clone()))) }
             }
             if view.topics.is_empty() && !layout.rows.is_empty() {
                 { empty_card(Rect::new(layout.rack.middle_x() - 70.0, layout.rack.y - 34.0, 140.0, 28.0), ui.say(Word::AddTopic)) }
@@ -315,7 +315,7 @@ fn producers(props: &StageProps) -> Html {
         Fold::Wide if is_awaited => Rect::new(20.0, layout.rack.y + AWAITED.0, 148.0, AWAITED.1),
         Fold::Wide => Rect::new(20.0, layout.rack.middle_y() - 22.0, 148.0, 44.0),
         Fold::Middle => Rect::new(30.0, 18.0, 528.0, 44.0),
-        Fold::Narrow | Fold::Half | Fold::Strip => Rect::new(16.0, 10.0, 206.0, 44.0),
+        Fold::Narrow | Fold::Half | Fold::Strip => Rect::new(16.0, 14.0, 328.0, 44.0),
     };
     let sends = sender(view, selected.as_ref());
     let topics: Rc<[_]> = view.topics.iter().map(|topic| (topic.name.clone(), topic.partitions.len().max(1) as u32)).collect();
@@ -350,7 +350,7 @@ fn producers(props: &StageProps) -> Html {
 /// Groups with their members, and a box for consumers without a group.
 fn consumers(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, hint, .. } = props;
-    let card = if layout.fold == Fold::Narrow { Card::Line } else { layout.consumer_card };
+    let card = layout.consumer_card;
     let ungrouped = layout.groups.get(view.groups.len()).filter(|_| !view.ungrouped.is_empty());
     let is_awaited = *hint == Hint::Connect && layout.fold == Fold::Wide && view.consumers().next().is_none();
     html! {

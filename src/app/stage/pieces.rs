@@ -10,6 +10,11 @@ pub(super) fn rect(class: impl Into<Classes>, at: Rect, radius: &'static str) ->
     html! { <rect {class} x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)} rx={radius} /> }
 }
 
+/// The word before a client's name, unless the name needs the room.
+pub(super) fn client_kind(kind: &'static str, name: &str) -> Html {
+    html! { if name.len() <= 5 { <span class="client-kind">{ kind }{ " " }</span> } }
+}
+
 /// A cross of 8 × 8 by its upper left corner.
 pub(super) fn cross(x: f64, y: f64, class: &'static str) -> Html {
     html! { <path {class} d={format!("M{} {}l8 8m0 -8l-8 8", n(x), n(y))} /> }

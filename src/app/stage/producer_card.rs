@@ -1,7 +1,7 @@
-//! A producer's card: its key, how the partition is chosen, Send, and what became of the last sends.
+//! A producer's card: its key, how the partition is chosen, Send, "Keep sending", and what became of the last sends.
 
 use super::hit::Hit;
-use super::pieces::partition_name;
+use super::pieces::{client_kind, partition_name};
 use crate::app::act::{Act, ConfigOf, NextRecord, Selected};
 use crate::app::ui::still::{has, use_still};
 use crate::app::ui::{Ui, XHTML, aria, chosen};
@@ -57,27 +57,14 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
     let name = html! {
         <button type="button" class="client-name" title={view.name.to_string()} aria-pressed={aria(*is_selected)} onclick={select}>{ &*view.name }</button>
     };
-    let head = match card {
-        Card::Line => html! { <div class="producer-names">{ name }{ acks(ui, view) }</div> },
-        Card::Full | Card::Short => html! {
-            <div class="client-head">
-                { name }
-                <span class="dim">{ ui.say(Word::Producer) }</span>
-                { acks(ui, view) }
-            </div>
-        },
-    };
     html! {
         <div
             xmlns={XHTML}
             class={classes!("client-card", "producer", size, (!view.up).then_some("is-off"), is_selected.then_some("is-selected"))}
             data-hit={Hit::Producer(view.node).to_string()}
         >
-            if *card == Card::Short {
-                <div class="producer-column">{ head }{ last_sends(ui, view, 2) }</div>
-            } else {
-                { head }
-            }
+            <div class="client-head">{ client_kind(ui.say(Word::Producer), &view.name) }{ name }</div>
+            { acks(ui, view) }
             if *card != Card::Line {
                 { key_field(props) }
                 { how(props) }
@@ -90,13 +77,40 @@ pub(super) fn ProducerCard(props: &ProducerCardProps) -> Html {
             >
                 { ui.say(Word::Send) }
                 if *has_key {
-                    <kbd aria-hidden="true">{ "S" }</kbd>
+                    <kbd class="detail" aria-hidden="true">{ "S" }</kbd>
                 }
                 <span class="visually-hidden">{ " (" }{ &*view.name }{ ")" }</span>
             </button>
-            if *card == Card::Full {
-                { last_sends(ui, view, 3) }
+            if *card != Card::Line {
+                <label class="producer-stream" title={ui.say(Word::RateWhy)}>
+                    <input
+                        type="checkbox"
+                        checked={view.rate.is_some()}
+                        disabled={!view.up || topics.is_empty()}
+                        onchange={ui.act(Act::KeepSending(view.node))}
+                    />
+                    { ui.say(Word::Rate) }
+                </label>
+                <div class="producer-last">{ last_sends(ui, view, if *card == Card::Full { 2 } else { 1 }) }</div>
             }
+        </div>
+    }
+}
+
+/// Explains where records go when no key decides it, with a switch between Kafka's two partitioners.
+pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
+    let choice = |word: Word, is_round_robin: bool| {
+        let is_on = producer.is_round_robin == is_round_robin;
+        let class = if is_round_robin { "org.apache.kafka.clients.producer.RoundRobinPartitioner" } else { "" };
+        let act = Act::Configure { of: ConfigOf::Client(producer.name.clone()), name: "partitioner.class".into(), value: class.into() };
+        html! {
+            <button type="button" class={is_on.then_some("is-on")} aria-pressed={aria(is_on)} onclick={(!is_on).then(|| ui.act(act))}>{ ui.say(word) }</button>
+        }
+    };
+    html! {
+        <div class="notice partitioner" role="note">
+            <p class="grow">{ ui.say(if producer.is_round_robin { Word::RoundRobinWhy } else { Word::StickyWhy }) }</p>
+            <div class="segmented" role="group" aria-label={ui.say(Word::Partitioner)}>{ choice(Word::Sticky, false) }{ choice(Word::RoundRobin, true) }</div>
         </div>
     }
 }
@@ -146,15 +160,15 @@ fn how(props: &ProducerCardProps) -> Html {
     let ProducerCardProps { ui, view, next, topics, .. } = props;
     let chosen = topics.iter().find(|(name, _)| Some(name) == next.topic.as_ref()).or(topics.first());
     let Some((topic, partitions)) = chosen else { return Html::default() };
-    let (by, key) = (view.key_hash, next.key.as_deref());
+    let (by, key) = (view.key_hash, next.key.as_deref().filter(|_| !view.is_round_robin));
     let place = |topic: &Rc<str>, partitions: u32| Some(TopicPartition::new(topic, by.partition(key?.as_bytes(), partitions) as i32));
     let to = place(topic, *partitions);
     html! {
         <p class="producer-partition" title={key.map(|key| key_choice(by, key, *partitions))}>
             if let Some(to) = &to {
-                <span class="mono">{ format!("{} mod {partitions} = {}", by.name(), to.partition) }</span>
+                <span class="detail mono">{ format!("{} mod {partitions} = {}", by.name(), to.partition) }</span>
             } else {
-                { ui.say(Word::Sticky) }
+                { "→ " }{ ui.say(if view.is_round_robin { Word::RoundRobin } else { Word::Sticky }) }
             }
             if topics.len() > 1 {
                 <select class="producer-partition-name mono" aria-label={ui.say(Word::Topic)} onchange={choose_topic(props)}>

@@ -23,7 +23,7 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
             { rect("stage-card quorum-card", layout.quorum, "8") }
             for (number, (controller, at)) in shown.into_iter().zip(&layout.controllers).enumerate() {
                 <g
-                    class="controller"
+                    class={classes!("controller", (*selected == Some(Selected::Controller(controller.id))).then_some("is-selected"))}
                     role="button"
                     tabindex="0"
                     aria-pressed={aria(*selected == Some(Selected::Controller(controller.id)))}
@@ -33,7 +33,7 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
                     { rect("hit-area", *at, "8") }
                     { sign(controller, *at, number == 0, voters) }
                     { match (layout.fold, number) {
-                        (Fold::Narrow, _) => broken_name(controller, *at),
+                        (Fold::Narrow, _) => name_alone(controller, *at),
                         (_, 0) => first_line(ui, controller, *at, voters),
                         _ => voter(ui, controller, *at),
                     } }
@@ -58,8 +58,8 @@ fn status(ui: &Ui, controller: &ControllerView, voters: usize) -> String {
 
 /// A hexagon, of several the leader's filled; a cross without a process.
 fn sign(controller: &ControllerView, at: Rect, is_first: bool, voters: usize) -> Html {
-    // Lines below the first have less room.
-    let (y, size) = if is_first { (at.y + 22.0, 1.0) } else { (at.middle_y(), 0.8) };
+    // Lines below the first have less room, and so has a phone's card.
+    let (y, size) = if is_first && at.h > 30.0 { (at.y + 22.0, 1.0) } else { (at.middle_y(), 0.8) };
     let class = match (controller.up, controller.active) {
         (false, _) => return cross(at.x + 16.0, y - 4.0, "role-down"),
         (true, false) => "controller-sign is-follower",
@@ -69,26 +69,20 @@ fn sign(controller: &ControllerView, at: Rect, is_first: bool, voters: usize) ->
     hexagon(at.x + 20.0, y, size, class)
 }
 
-/// The name in two lines, where the card is narrow.
-fn broken_name(controller: &ControllerView, at: Rect) -> Html {
-    let (first, second) = match controller.zookeeper {
-        Some(_) => ("Zoo", "Keeper".to_owned()),
-        None => ("controller-", controller.id.to_string()),
-    };
-    html! {
-        <>
-            <text class="text-11 strong" x={n(at.x + 36.0)} y={n(at.y + 19.0)}>{ first }</text>
-            <text class="text-11 strong" x={n(at.x + 36.0)} y={n(at.y + 33.0)}>{ second }</text>
-        </>
-    }
+/// The name without the state, where the card has one line.
+fn name_alone(controller: &ControllerView, at: Rect) -> Html {
+    html! { <text class="text-11 strong" x={n(at.x + 33.0)} y={n(at.middle_y() + 4.0)}>{ controller.name() }</text> }
 }
 
 fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> Html {
     let class = if controller.up { "text-11 dim" } else { "text-11 fault-text" };
+    // What follows the state is a number of the metadata log.
+    let status = status(ui, controller, voters);
+    let (state, number) = status.split_at(status.find(" · ").unwrap_or(status.len()));
     html! {
         <>
             <text class="text-13 strong" x={n(at.x + 38.0)} y={n(at.y + 19.0)}>{ controller.name() }</text>
-            <text {class} x={n(at.x + 38.0)} y={n(at.y + 35.0)}>{ status(ui, controller, voters) }</text>
+            <text {class} x={n(at.x + 38.0)} y={n(at.y + 35.0)}>{ state }<tspan class="detail">{ number }</tspan></text>
         </>
     }
 }

@@ -80,7 +80,7 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
     let has_words_apart = !has_words && differs.is_some();
     html! {
         <g
-            class={classes!("replica", role, is_out.then_some("is-out"), has_words_apart.then_some("is-different"))}
+            class={classes!("replica", role, is_out.then_some("is-out"), is_selected.then_some("is-selected"), has_words_apart.then_some("is-different"))}
             data-focus={Focus::Cell(*grid_cell).to_string()}
             role="gridcell"
             tabindex={tab_index(*is_tab_stop)}
@@ -133,6 +133,8 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, 
     };
     let epochs = view.epochs.iter().map(|(_, start)| *start);
     let epochs = epochs.filter(|start| *start > view.base && is_within(*start) && *start > view.start_offset);
+    // The line matters while there are records behind it.
+    let is_committed = view.high_watermark == view.end_offset;
     html! {
         <>
             if anatomy.role > 0.0 {
@@ -151,10 +153,10 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, 
                 { far_behind(ui, view, geometry, x(view.end_offset)) }
             }
             for start in epochs {
-                <path class="log-epoch" d={format!("M{} {}V{}", n(x(start) - 0.5), n(y - 3.0), n(y + height + 3.0))} />
+                <path class="log-epoch detail" d={format!("M{} {}V{}", n(x(start) - 0.5), n(y - 3.0), n(y + height + 3.0))} />
             }
             if !view.is_frozen() {
-                <g class={differs.filter(|differs| differs.high_watermark).map(|_| "is-different")}>
+                <g class={classes!(is_committed.then_some("detail"), differs.filter(|differs| differs.high_watermark).map(|_| "is-different"))}>
                     { watermark(view, geometry, x(view.high_watermark.max(view.base)) - 0.5, is_selected) }
                 </g>
             }
@@ -182,7 +184,6 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
     // A narrow lane has room for one of both.
     let has_both =
         |role: Word, standing: &str| x + 17.0 + width(ui.say(role), Face::Sans, 11.0) + width(standing, Face::Strong, 10.5) <= right;
-    // On a phone leaders have a word, and followers that are out of sync.
     let is_phone = geometry.anatomy.marks == 0.0;
     let was = if view.role == Role::WasLeader { Word::WasLeader } else { Word::WasFollower };
     let standing_word = || {
@@ -198,22 +199,21 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
                 <rect class="role-leader" x={n(x)} y={n(y - 8.5)} width="8" height="8" />
                 { role("text-11 strong log-leader-word", Word::Leader) }
                 if view.leader_epoch > 0 {
-                    <text class="text-11 control-text" text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(Term::LeaderEpoch)}>
+                    <text class="text-11 control-text detail" text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(Term::LeaderEpoch)}>
                         <title />{ "e" }{ view.leader_epoch }
                     </text>
                 }
             </>
         },
         Role::WasFollower if is_phone => Html::default(),
-        Role::Follower if is_phone && view.in_isr => Html::default(),
         Role::Follower | Role::Unknown => html! {
             <>
                 <circle class={classes!("role-follower", (!view.in_isr).then_some("is-out"))} cx={n(x + 4.0)} cy={n(y - 4.5)} r="3.6" />
                 if view.in_isr || has_both(role_word(view.role), ui.say(standing(view.standing))) {
                     { role("text-11 dim", role_word(view.role)) }
                 }
-                if view.in_isr && has_both(role_word(view.role), "ISR") {
-                    <text class="text-10 dim num" text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(Term::Isr)}><title />{ "ISR" }</text>
+                if view.in_isr && !is_phone && has_both(role_word(view.role), "ISR") {
+                    <text class="text-10 dim num detail" text-anchor="end" x={n(right)} y={n(y)} data-term={term_name(Term::Isr)}><title />{ "ISR" }</text>
                 } else if !view.in_isr {
                     { standing_word() }
                 }
@@ -277,7 +277,7 @@ fn watermark(view: &ReplicaView, geometry: &Geometry, x: f64, is_selected: bool)
                 }
             }
             if anatomy.marks > 0.0 && (is_leader || is_selected) {
-                { marks(view, geometry, x) }
+                <g class="detail">{ marks(view, geometry, x) }</g>
             }
         </>
     }

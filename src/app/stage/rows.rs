@@ -12,11 +12,11 @@ use kafka_playground::scene::layout::{Column, Fold, Layout, Rect, TopicHead, Zoo
 use kafka_playground::scene::measure::{Face, fitted, fitted_partition, width};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::view::{BrokerState, BrokerView, ClusterView, PartitionView, Role, TopicView};
-use kafka_playground::text::{Term, Word, ids, replicas, topic_shape};
+use kafka_playground::text::{Term, Word, list, replicas, topic_shape};
 use yew::prelude::*;
 
 /// A topic's headline over its columns: its name, then as much more as there is room for.
-pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &Layout) -> Html {
+pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &Layout, is_selected: bool) -> Html {
     const SIZE: f64 = 12.0;
     let Some(at) = head.text else { return Html::default() };
     let room = head.right - head.left;
@@ -36,7 +36,7 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
                 <path class="hairline" d={format!("M{} {foot}V{}H{}V{foot}", n(head.left), n(y), n(head.right), foot = n(y + 6.0))} />
             }
             <g
-                class="topic-head"
+                class={classes!("topic-head", is_selected.then_some("is-selected"))}
                 role="button"
                 tabindex="0"
                 aria-label={(!is_whole).then(|| format!("{kind}{}", topic.name))}
@@ -52,10 +52,10 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
                     }
                     <tspan class="mono strong">{ fitted(&topic.name, Face::Mono, SIZE, room) }</tspan>
                     if has_shape {
-                        <tspan class="dim">{ shape }</tspan>
+                        <tspan class="dim detail">{ shape }</tspan>
                     }
                     if has_min_isr {
-                        <tspan class="dim mono">{ min_isr }</tspan>
+                        <tspan class="dim mono detail">{ min_isr }</tspan>
                     }
                 </text>
             </g>
@@ -120,7 +120,7 @@ impl Rack<'_> {
         let is_bad = partition.leader.is_none() || partition.is_under_replicated();
         html! {
             <g
-                class="partition-head"
+                class={classes!("partition-head", (chosen_partition(self.selected) == Some(&partition.partition)).then_some("is-selected"))}
                 data-focus={Focus::Cell(cell).to_string()}
                 role="columnheader"
                 tabindex={tab_index(cell == self.tab_stop)}
@@ -303,48 +303,40 @@ impl Rack<'_> {
     }
 }
 
-/// A header with the partition's name and its replicas: side by side, or on a phone one under the other.
+/// A header with the partition's name, and under it its replicas: a detail, unless one of them is out of sync.
 fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool, differs: bool) -> Html {
-    const GAP: f64 = 6.0;
     let (inset, size, class) = if is_narrow { (4.0, 11.0, "text-11 mono strong") } else { (5.0, 12.0, "text-12 mono strong") };
-    let room = head.w - 2.0 * inset;
-    let name = partition.partition.to_string();
-    let whole = width(&name, Face::Mono, size);
-    let left_by = |words: &str| if is_narrow { room } else { room - GAP - width(words, Face::Sans, 11.0) };
-    let ids = ids(&partition.replicas);
-    let (on_brokers, in_sync) =
-        (format!("{} {ids}", ui.say(Word::OnBrokers)), format!("ISR {}/{}", partition.isr.len(), partition.replicas.len()));
-    let states = match partition.leader {
-        None => vec![ui.say(Word::NoLeader)],
-        // Where there is no room for which replicas are in sync, their number stands; the label and the panel name them.
-        Some(_) => vec![&*on_brokers, &*ids, &*in_sync],
-    };
-    // A long name gives way to its replicas, as long as some of it is left.
-    let fits = |words: &&&str, least: f64| width(words, Face::Sans, 11.0) <= room && left_by(words) >= least;
-    let state = states.iter().find(|words| fits(words, whole)).or_else(|| states.iter().skip(1).find(|words| fits(words, 48.0)));
-    let state = *state.or(states.last()).unwrap_or(&"");
-    let class_of = |is_bad: bool| if is_bad { "fault-text" } else { "dim" };
-    let shown = match partition.leader {
-        Some(_) if state == on_brokers => {
-            html! { <><tspan class="dim">{ ui.say(Word::OnBrokers) }{ " " }</tspan>{ in_order(partition) }</> }
+    let (x, room) = (n(head.x + inset), head.w - 2.0 * inset);
+    let fits = |words: &str| width(words, Face::Sans, 11.0) <= room;
+    let (kind, ids) = (format!("{} ", ui.say(Word::OnBrokers)), list(partition.replicas.iter().map(i32::to_string)));
+    let is_bad = partition.leader.is_none() || partition.is_under_replicated();
+    let state = match partition.leader {
+        None => html! { <tspan class="fault-text">{ ui.say(Word::NoLeader) }</tspan> },
+        Some(_) if fits(&ids) => {
+            html! { <>if fits(&format!("{kind}{ids}")) { <tspan class="dim">{ kind }</tspan> }{ in_order(partition) }</> }
         }
-        Some(_) if state == ids => in_order(partition),
-        leader => html! { <tspan class={class_of(leader.is_none() || partition.is_under_replicated())}>{ state }</tspan> },
+        // Where there is no room for which replicas are in sync, their number stands; the label and the panel name them.
+        Some(_) => html! {
+            <tspan class={if is_bad { "fault-text" } else { "dim" }}>{ format!("ISR {}/{}", partition.isr.len(), partition.replicas.len()) }</tspan>
+        },
     };
-    let (name_y, state_y) = if is_narrow { (12.0, 24.0) } else { (20.0, 20.0) };
-    let (anchor, state_x) = if is_narrow { ("start", head.x + inset) } else { ("end", head.right() - 4.0) };
+    let (name_y, state_y) = if is_narrow { (12.0, 24.0) } else { (14.0, 27.0) };
     html! {
         <>
-            if left_by(state) < whole {
-                <title>{ &name }</title>
-            }
             if partition.under_min_isr {
-                <rect class="fill-fault" x={n(head.x)} y={n(head.bottom() - 3.0)} width={n(head.w)} height="3" />
+                <rect class="fill-fault" x={n(head.x)} y={n(head.y + state_y + 3.0)} width={n(head.w)} height="3" />
             }
-            <text {class} x={n(head.x + inset)} y={n(head.y + name_y)}>
-                { fitted_partition(&partition.partition, Face::Mono, size, left_by(state)) }
+            <text class={classes!(class, (!is_bad).then_some("partition-head-name"))} x={x.clone()} y={n(head.y + name_y)}>
+                { fitted_partition(&partition.partition, Face::Mono, size, room) }
             </text>
-            <text class={classes!("text-11", "num", differs.then_some("is-different"))} text-anchor={anchor} x={n(state_x)} y={n(head.y + state_y)} data-term={term_name(Term::Replicas)}>{ shown }</text>
+            <text
+                class={classes!("text-11", "num", (!is_bad).then_some("detail"), differs.then_some("is-different"))}
+                {x}
+                y={n(head.y + state_y)}
+                data-term={term_name(Term::Replicas)}
+            >
+                { state }
+            </text>
         </>
     }
 }
@@ -353,7 +345,7 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
 fn in_order(partition: &PartitionView) -> Html {
     let replica = |(at, id): (usize, &i32)| {
         let class = if partition.isr.contains(id) { "dim" } else { "partition-head-out" };
-        html! { <>if at > 0 { <tspan class="dim">{ "," }</tspan> }<tspan {class}>{ id }</tspan></> }
+        html! { <>if at > 0 { <tspan class="dim">{ ", " }</tspan> }<tspan {class}>{ id }</tspan></> }
     };
     partition.replicas.iter().enumerate().map(replica).collect()
 }

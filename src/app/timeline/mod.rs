@@ -8,7 +8,7 @@ pub(crate) mod rhythm;
 mod transport;
 pub(crate) mod view;
 
-use crate::app::act::{Sheet, Time};
+use crate::app::act::Time;
 use crate::app::session::{Session, Speed};
 use crate::app::stage::why::Line;
 use crate::app::ui::{Ui, clock_at, set_if_changed};
@@ -28,6 +28,7 @@ use read::{TimelineView, X};
 use rhythm::Rhythm;
 use std::rc::Rc;
 use transport::Transport;
+pub(crate) use transport::Unfolded;
 use view::Timeline;
 use yew::{Html, html};
 
@@ -206,7 +207,7 @@ impl TimelineState {
         (charts, shown): &(Rc<ChartsView>, Option<usize>),
         rhythm: &Option<Rc<Rhythm>>,
         chain: &[Line],
-        sheet: Sheet,
+        unfolded: Unfolded,
     ) -> Html {
         let chain: Rc<Vec<(X, bool)>> = Rc::new(chain.iter().map(|line| (self.axes.axis.x(line.at), line.is_yours())).collect());
         let player = &session.player;
@@ -227,8 +228,11 @@ impl TimelineState {
         let live = (is_live == Some(false)).then(|| clock_at(lab.end_at()));
         // The style sheet knows the dock's height by how high its charts are.
         let height = Some(charts.rows()).filter(|count| *count > 0).map(|count| format!("charts-{count}"));
+        // Charts, comparisons and the space-time view refer to the lanes.
+        let needs_lanes = height.is_some() || rhythm.is_some() || self.beside.is_some() || self.close_up.is_some();
+        let folded = (!unfolded.timeline && !needs_lanes).then_some("is-folded");
         html! {
-            <footer class={yew::classes!("dock", height)}>
+            <footer class={yew::classes!("dock", height, folded)}>
                 <Transport
                     {ui}
                     playing={player.playing}
@@ -243,7 +247,7 @@ impl TimelineState {
                     can_undo={player.can_undo()}
                     in_past={lab.is_in_past() && self.horizon.is_none()}
                     charts={*shown}
-                    rail_open={sheet != Sheet::Peek}
+                    {unfolded}
                 />
                 <Timeline
                     {ui}

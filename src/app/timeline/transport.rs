@@ -1,6 +1,6 @@
-//! The transport: play and steps, the clock, the pace and why it is that pace, undo and runs.
+//! The transport: play and steps, the clock, the pace and why it is that pace, undo, and the buttons that unfold parts of the page.
 
-use crate::app::act::{Act, RailPage, Sheet, Time};
+use crate::app::act::{Act, Setting, Time};
 use crate::app::ui::{Ui, aria, chosen, icon};
 use kafka_playground::lab::player::{REAL_TIME, Rate};
 use kafka_playground::sim::Micros;
@@ -10,6 +10,14 @@ use yew::prelude::*;
 
 /// The speeds a person can fix, in millionths of real time.
 const SPEEDS: [Rate; 8] = [1_000, 5_000, 20_000, 100_000, 500_000, 1_000_000, 10_000_000, 100_000_000];
+
+/// Which parts of the page the user has unfolded.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Unfolded {
+    pub(crate) details: bool,
+    pub(crate) events: bool,
+    pub(crate) timeline: bool,
+}
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct TransportProps {
@@ -35,8 +43,7 @@ pub(crate) struct TransportProps {
     pub(crate) in_past: bool,
     /// How many charts are shown; none: they are hidden.
     pub(crate) charts: Option<usize>,
-    /// Whether the rail is open, where it is a drawer.
-    pub(crate) rail_open: bool,
+    pub(crate) unfolded: Unfolded,
 }
 
 #[function_component]
@@ -76,7 +83,7 @@ pub(crate) fn Transport(props: &TransportProps) -> Html {
                 </button>
             }
             <span class="grow" />
-            { runs(props) }
+            { tools(props) }
         </div>
     }
 }
@@ -126,44 +133,29 @@ fn pacing(props: &TransportProps) -> Html {
     }
 }
 
-fn runs(props: &TransportProps) -> Html {
-    let TransportProps { ui, is_live, can_undo, charts, rail_open, .. } = props;
-    let facts = Act::Sheet(if *rail_open { Sheet::Peek } else { Sheet::Half });
+fn tools(props: &TransportProps) -> Html {
+    let TransportProps { ui, can_undo, charts, unfolded, .. } = props;
+    let toggle = |class: &'static str, word: Word, why: Word, is_on: bool, act: Act| {
+        html! {
+            <button type="button" class={classes!("text-button", class)} title={ui.say(why)} aria-pressed={aria(is_on)} onclick={ui.act(act)}>
+                { ui.say(word) }
+            </button>
+        }
+    };
+    let Unfolded { details, events, timeline } = *unfolded;
     html! {
         <div class="transport-tools">
-            <button
-                type="button"
-                class="text-button transport-compare"
-                title={ui.say(Word::ChangeOneThing)}
-                onclick={ui.act(Act::Open(RailPage::Alternatives))}
-            >
-                { icon("compare") }<span>{ ui.say(Word::Compare) }</span>
-            </button>
-            <button
-                type="button"
-                class={classes!("text-button", "transport-metrics", charts.map(|_| "is-on"))}
-                title={ui.say(Word::Metrics)}
-                aria-pressed={aria(charts.is_some())}
-                onclick={ui.act(Act::Metrics)}
-            >
-                { icon("chart") }
-                <span>{ ui.say(Word::Metrics) }{ charts.map(|count| html! { <b>{ " " }{ count }</b> }) }</span>
-            </button>
-            <button type="button" class="text-button" title={ui.say(Word::Summary)} onclick={ui.act(Act::Open(RailPage::Summary))}>
-                { icon("shield") }<span>{ ui.say(Word::Summary) }</span>
-            </button>
-            <button type="button" class="text-button transport-facts" aria-expanded={aria(*rail_open)} onclick={ui.act(facts)}>
-                <b>{ ui.say(Word::Facts) }</b>
-            </button>
-            // Nobody takes back what has happened to real applications.
-            if is_live.is_none() {
-                <button type="button" class="text-button" title={ui.say(Word::Undo)} disabled={!can_undo} onclick={ui.act(Act::Undo)}>
+            if *can_undo {
+                <button type="button" class="text-button" title={ui.say(Word::Undo)} onclick={ui.act(Act::Undo)}>
                     { icon("undo") }<span>{ ui.say(Word::Undo) }</span>
                 </button>
-                <button type="button" class="text-button transport-again" title={ui.say(Word::StartOver)} onclick={ui.act(Act::StartOver)}>
-                    { icon("again") }<span>{ ui.say(Word::StartOver) }</span>
-                </button>
             }
+            if charts.is_some() {
+                { toggle("transport-metrics", Word::Metrics, Word::Metrics, true, Act::Metrics) }
+            }
+            { toggle("transport-details", Word::Details, Word::DetailsWhy, details, Act::Set(Setting::Details(!details))) }
+            { toggle("transport-facts", Word::Facts, Word::EventsWhy, events, Act::Set(Setting::Events(!events))) }
+            { toggle("transport-lanes", Word::Timeline, Word::TimelineWhy, timeline, Act::Set(Setting::Timeline(!timeline))) }
         </div>
     }
 }

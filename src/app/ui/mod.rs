@@ -113,6 +113,11 @@ pub(crate) fn aria(is_so: bool) -> &'static str {
     if is_so { "true" } else { "false" }
 }
 
+/// The address of the front page in a language.
+pub(crate) fn front_page(lang: Lang) -> &'static str {
+    lang.pick("./", "ko/")
+}
+
 /// An icon of the sprite in `lab.html`.
 pub(crate) fn icon(name: &'static str) -> Html {
     html! { <svg class="icon" aria-hidden="true"><use href={format!("#i-{name}")} /></svg> }

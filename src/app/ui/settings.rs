@@ -1,13 +1,15 @@
 //! A person's choices about the page itself; the browser remembers them.
 
 use crate::app::act::Setting;
-use crate::app::browser::{prefers, storage};
+use crate::app::browser::{parameter, prefers, storage};
 use kafka_playground::text::Lang;
 
 pub(crate) struct Settings {
     pub(crate) lang: Lang,
     /// None: as the system is.
     is_dark: Option<bool>,
+    pub(crate) has_details: bool,
+    pub(crate) has_timeline: bool,
     pub(crate) has_background: bool,
     pub(crate) has_single_keys: bool,
     /// The person prefers no motion.
@@ -18,14 +20,23 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn remembered() -> Settings {
-        let language = storage::get("lang").or_else(|| web_sys::window()?.navigator().language()).unwrap_or_default();
+        let is_embedded = parameter("embed").is_some();
+        // The front page links here in the language in which it was read.
+        let linked = parameter("lang");
+        if let Some(tag) = linked.as_ref().filter(|_| !is_embedded) {
+            _ = storage::set("lang", Lang::from_tag(tag).tag());
+        }
+        let language = linked.or_else(|| storage::get("lang")).or_else(|| web_sys::window()?.navigator().language()).unwrap_or_default();
         Settings {
             lang: Lang::from_tag(&language),
             is_dark: storage::get("theme").map(|theme| theme == "dark"),
+            // The text around a frame may refer to any detail.
+            has_details: is_embedded || storage::is_on("details", false),
+            has_timeline: is_embedded || storage::is_on("timeline", false),
             has_background: true,
-            has_single_keys: storage::get("keys").is_none_or(|keys| keys != "off"),
+            has_single_keys: storage::is_on("keys", true),
             is_still: prefers("(prefers-reduced-motion: reduce)"),
-            is_embedded: is_embedded(),
+            is_embedded,
         }
     }
 
@@ -41,10 +52,11 @@ impl Settings {
                 _ = storage::set("theme", theme(is_dark));
             }
             Setting::Background(is_shown) => self.has_background = is_shown,
-            Setting::SingleKeys(is_on) => {
-                self.has_single_keys = is_on;
-                _ = storage::set("keys", if is_on { "on" } else { "off" });
-            }
+            Setting::SingleKeys(is_on) => self.has_single_keys = storage::switch("keys", is_on),
+            Setting::Details(is_on) => self.has_details = storage::switch("details", is_on),
+            Setting::Timeline(is_on) => self.has_timeline = storage::switch("timeline", is_on),
+            // `Open` keeps it, because the rail's tabs change it too.
+            Setting::Events(_) => {}
         }
         self.apply_theme();
     }
@@ -59,11 +71,6 @@ impl Settings {
             None => root.remove_attribute("data-theme"),
         };
     }
-}
-
-fn is_embedded() -> bool {
-    let query = web_sys::window().and_then(|window| window.location().search().ok()).unwrap_or_default();
-    query.trim_start_matches('?').split('&').any(|word| word == "embed")
 }
 
 fn theme(is_dark: bool) -> &'static str {

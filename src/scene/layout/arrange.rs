@@ -92,8 +92,8 @@ impl Layout {
     }
 
     pub(super) fn place_producers_above(&mut self, first: Rect, pitch: f64, counts: &Counts) {
-        self.producer_card = if self.fold == Fold::Narrow { Card::Line } else { Card::Short };
-        self.outside_card = self.producer_card;
+        self.producer_card = Card::Short;
+        self.outside_card = if self.fold == Fold::Narrow { Card::Line } else { Card::Short };
         let count = counts.outside + counts.producers;
         // With more than three, they share lines.
         let lines = count.clamp(1, 3);
@@ -147,8 +147,8 @@ impl Layout {
     /// Arranges consumers under the rack, groups side by side in as many lines as they need. Returns the lower edge of the last line.
     pub(super) fn place_consumers_below(&mut self, top: f64, counts: &Counts) -> f64 {
         let narrow = self.fold == Fold::Narrow;
-        let (left, room, h, gap) = if narrow { (16.0, 328.0, 40.0, 10.0) } else { (30.0, 708.0, 58.0, 20.0) };
-        let (each, own, most) = if narrow { (94.0, 18.0, 3) } else { (160.0, 104.0, 4) };
+        let (left, room, h, gap) = if narrow { (16.0, 328.0, 52.0, 8.0) } else { (30.0, 708.0, 58.0, 20.0) };
+        let (each, own, most) = if narrow { (94.0, 8.0, 3) } else { (160.0, 104.0, 4) };
         self.consumer_card = Card::Short;
         let boxes: Vec<&Vec<usize>> = counts.groups.iter().chain((!counts.ungrouped.is_empty()).then_some(&counts.ungrouped)).collect();
         let wants = |members: &Vec<usize>| members.len().clamp(1, most);
@@ -170,21 +170,23 @@ impl Layout {
             for members in line {
                 let w = ((each * wants(members) as f64 + own) / total * free).round();
                 let rows = members.len().div_ceil(most).max(1);
-                let height = h + (rows as f64 - 1.0) * 28.0;
+                // On a phone a member has two lines.
+                let (inset, between, head, card_height) = if narrow { (5.0, 4.0, 18.0, 30.0) } else { (10.0, 8.0, 28.0, 24.0) };
+                let pitch = card_height + 4.0;
+                let height = h + (rows as f64 - 1.0) * pitch;
                 tallest = tallest.max(height);
                 let rect = Rect::new(x, y, w, height);
-                let label = if narrow { 20.0 + if members.len() > 1 { 0.0 } else { 21.0 } } else { 10.0 };
                 let columns = wants(members);
-                let between = if narrow { 6.0 } else { 8.0 };
-                let inner = w - label - if narrow { 7.0 } else { 10.0 };
-                let card = (inner - between * (columns as f64 - 1.0)) / columns as f64;
-                let cards = (0..members.len())
-                    .map(|i| {
-                        let row = (i / columns) as f64 * 28.0;
-                        let card_y = if narrow { y + 8.0 + row } else { y + 28.0 + row };
-                        Rect::new(x + label + (i % columns) as f64 * (card + between), card_y, card, 24.0)
-                    })
-                    .collect();
+                let card = (w - 2.0 * inset - between * (columns as f64 - 1.0)) / columns as f64;
+                let place = |i: usize| {
+                    Rect::new(
+                        x + inset + (i % columns) as f64 * (card + between),
+                        y + head + (i / columns) as f64 * pitch,
+                        card,
+                        card_height,
+                    )
+                };
+                let cards = (0..members.len()).map(place).collect();
                 self.groups.push(GroupBox { rect, members: cards });
                 x += w + gap;
             }

@@ -18,14 +18,11 @@ impl Layout {
             let at = Rect::new(card.x, card.y - 44.0, width.max(card.w), HEIGHT);
             return (at.y >= self.quorum.bottom() + 4.0).then(|| (at, Point::new(card.middle_x(), card.y - 2.0)));
         }
-        // In portrait there is room only under the last card; on a tablet the topics' names begin right of it.
-        let (card, head) = (self.producers.last()?, self.columns.first()?.head);
-        let (left, tip, top) = match self.fold {
-            Fold::Narrow => (card.right() - 54.0 - width / 2.0, Point::new(card.right() - 54.0, card.bottom() - 3.0), card.bottom() + 2.0),
-            _ => (card.x, Point::new(card.x + 30.0, card.bottom()), card.bottom() + 8.0),
-        };
+        // On a tablet Send is at the card's right end, and the topics' names are short. A phone has no room.
+        let (card, head) = (self.producers.last().filter(|_| self.fold == Fold::Middle)?, self.columns.first()?.head);
+        let (tip, top) = (Point::new(card.right() - 64.0, card.bottom() - 2.0), card.bottom() + 6.0);
         let height = (head.y - top - 2.0).min(HEIGHT);
-        (height >= LEAST).then(|| (Rect::new(left, top, width, height), tip))
+        (height >= LEAST).then(|| (Rect::new(tip.x - width / 2.0, top, width, height), tip))
     }
 
     /// At the power button of a row's broker.
@@ -36,10 +33,7 @@ impl Layout {
         if self.fold == Fold::Narrow {
             // The button is at the row's upper edge.
             let tip = Point::new(x, at.y + button.y);
-            let (top, bottom) = match row.checked_sub(1) {
-                Some(above) => (self.rows.get(above)?.bottom(), at.y),
-                None => (self.producers.last().map_or(0.0, Rect::bottom), self.columns.first()?.head.y),
-            };
+            let (top, bottom) = (self.rows.get(row.checked_sub(1)?)?.bottom(), at.y);
             return Some((Rect::new(self.rack.right() - width, top + 2.0, width, bottom - top - 4.0), tip));
         }
         let tip = Point::new(x, at.y + button.bottom() + 1.0);

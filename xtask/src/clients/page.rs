@@ -126,7 +126,7 @@ fn a_broker_dies() -> Result<(), String> {
             "playground.state().topics.orders[0].leader !== {leader} && /last ack/.test(cards('checkout')) && /last ack/.test(cards('billing'))"
         ),
     )?;
-    wait_for("nothing is lost", &format!("one('button', '0 lost after ack') && {BAR} === ''"))?;
+    wait_for("nothing is lost", &format!("lost() === 0 && {BAR} === ''"))?;
     browser.click(&format!("hit('power/{leader}')"))?;
     wait_for("the broker is back", &format!("!playground.state().brokers[{leader}].fenced"))?;
     println!("  {}", shop.close()?);

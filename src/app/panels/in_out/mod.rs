@@ -1,4 +1,4 @@
-//! In & out: a real cluster's description pasted in and loaded as a run of its own, and this run taken away as Kafka's scripts.
+//! Import/export: a real cluster's description pasted in and loaded as a run of its own, and this run taken away as Kafka's scripts.
 
 mod pasted;
 mod picture;
@@ -45,8 +45,11 @@ impl InOutState {
     pub(crate) fn load(&mut self, screen: &mut Screen) {
         let scenario = if self.is_scenario { Some(self.text.to_string()) } else { self.paste.scenario() };
         let started = scenario.map(|scenario| screen.start(&scenario, Source::Cluster));
-        if let Some(Err((line, error))) = started {
-            self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into());
+        match started {
+            // Without traffic, minutes pass in seconds, and the controller would move leaders before they were seen.
+            Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,
+            Some(Err((line, error))) => self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into()),
+            None => {}
         }
     }
 

@@ -19,7 +19,7 @@ const ROWS: usize = 100;
 pub(crate) struct KeysState {
     text: AttrValue,
     keys: Rc<Keys>,
-    /// The two clients, by their index.
+    /// The two clients, by their index; the same one until the user compares.
     clients: [usize; 2],
     topic: Option<Rc<str>>,
     /// How many partitions there would be.
@@ -36,7 +36,7 @@ impl Default for KeysState {
         KeysState {
             keys: Rc::new(Keys::read(&text)),
             text: text.into(),
-            clients: [0, 1],
+            clients: [0, 0],
             topic: None,
             more: None,
             which: Which::All,

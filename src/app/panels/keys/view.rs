@@ -48,7 +48,13 @@ pub(crate) fn Main(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
             <section class="view-part" aria-labelledby="keys-go">
                 <header>
                     <h2 id="keys-go">{ ui.say(Word::WhereKeysGo) }</h2>
-                    <p class="keys-summary">{ rich(&say::differ(ui.lang, &view.placed)) }</p>
+                    <p class="keys-summary">
+                        if view.clients[0] == view.clients[1] {
+                            { ui.say(Word::KeyDecides) }
+                        } else {
+                            { rich(&say::differ(ui.lang, &view.placed)) }
+                        }
+                    </p>
                 </header>
                 <div class="keys-input">
                     <textarea
@@ -76,8 +82,8 @@ pub(crate) fn Main(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
                 </footer>
             </section>
             <div class="keys-beside">
-                <section class="view-part" aria-labelledby="keys-by">{ clients(ui, view) }</section>
                 <section class="view-part" aria-labelledby="keys-more">{ more_partitions(ui, view) }</section>
+                <details class="view-part">{ clients(ui, view) }</details>
             </div>
         </div>
     }
@@ -131,10 +137,9 @@ fn clients(ui: &Ui, view: &KeysView) -> Html {
     };
     html! {
         <>
-            <header>
-                <h2 id="keys-by">{ ui.say(Word::Clients) }</h2>
-                <span class="dim keys-agree nowrap">{ ui.say(Word::AgreesWith) }{ mark(0) }</span>
-            </header>
+            <summary>{ ui.say(Word::Clients) }</summary>
+            <p class="dim">{ ui.say(Word::KeysWhy) }</p>
+            <p class="dim keys-agree nowrap">{ ui.say(Word::AgreesWith) }{ mark(0) }</p>
             <ol class="keys-clients">
                 for (at, client) in CLIENTS.iter().enumerate() {
                     <li class="keys-client">
@@ -169,7 +174,6 @@ pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
         return html! {
             <section class="panel reading">
                 <header><h2>{ ui.say(Word::WhichPartition) }</h2>{ close }</header>
-                <p>{ ui.say(Word::KeysWhy) }</p>
                 <p>{ ui.say(Word::KeysHow) }</p>
             </section>
         };

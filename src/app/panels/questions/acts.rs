@@ -75,6 +75,10 @@ impl QuestionsState {
         if let Some(broker) = screen.run.failed.take() {
             // The first time, that leads to a question.
             self.broker_failed(broker, &mut screen.run.session.borrow_mut());
+            if self.asks_own() {
+                // A sheet or a drawer would cover the answers.
+                screen.open.sheet = Sheet::Peek;
+            }
             self.present(screen);
         }
         let turn = self.advance(&mut screen.run.session.borrow_mut());
@@ -113,7 +117,7 @@ impl QuestionsState {
     /// The open question asks. Where the rail is a drawer, it stays closed, so that it covers no answer.
     fn asks(&self, screen: &mut Screen) {
         screen.open.main = MainView::Cluster;
-        screen.open.page = RailPage::Question;
+        screen.open.page(RailPage::Question);
         screen.open.sheet = Sheet::Peek;
         screen.run.inside.open(None);
         screen.run.moved();

@@ -11,7 +11,7 @@ use crate::app::ui::{Ui, pair};
 use kafka_playground::kafka::clients::producer::TransactionStatus;
 use kafka_playground::kafka::record::RecordId;
 use kafka_playground::scene::view::{ConsumerView, OutcomeView, ProducerView};
-use kafka_playground::text::{Word, span};
+use kafka_playground::text::{Word, send_rate};
 use kafka_playground::world::command::{Acknowledgement, Command, NodeName};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -24,7 +24,7 @@ pub(super) fn producer(ui: &Ui, producer: &ProducerView, sent: &[(RecordId, Outc
                 { pair("acks", html! { <code>{ &*producer.acks }</code> }) }
                 { number(ui.say(Word::Waiting), producer.pending) }
                 if let Some(rate) = producer.rate {
-                    { number(ui.say(Word::PerSecond), format!("{}/{}", rate.count, span(ui.lang, rate.per))) }
+                    { number(ui.say(Word::SendRate), send_rate(ui.lang, rate.count, rate.per)) }
                 }
             </dl>
             <Outcomes {ui} list={sent.to_vec()} />

@@ -1,0 +1,172 @@
+//! The lab opens calm: little is in view, time stands, and everything else unfolds when it is asked for.
+
+use super::driver::{Browser, Options, Site};
+use super::{Outcome, STANDS, ensure, facts, number, open, open_paused, pass, state, time, unfold};
+use kafka_playground::lab::link;
+use kafka_playground::lab::player::{OPENING, Player};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Counts the controls that Tab reaches and the words, as far as they are in the window. Offsets and other bare numbers are no words.
+const IN_VIEW: &str = r"
+    const isInView = (element) => {
+        const { top, bottom, width, height } = element.getBoundingClientRect();
+        return element.checkVisibility({ visibilityProperty: true }) && width > 1 && height > 1 && bottom > 0 && top < innerHeight;
+    };
+    const controls = [...document.querySelectorAll('a[href], button, input, select, [tabindex]')].filter((one) => one.tabIndex >= 0 && isInView(one));
+    const [words, texts] = [[], document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)];
+    while (texts.nextNode()) {
+        const { data, parentElement: place } = texts.currentNode;
+        if (isInView(place.selected ? place.parentElement : place)) words.push(...data.split(/\s+/).filter((word) => /\p{L}/u.test(word)));
+    }
+    return { controls: controls.length, words: words.length, text: words.join(' ') }";
+
+fn words_in_view(browser: &Browser) -> Result<String, String> {
+    Ok(browser.js(IN_VIEW)?["text"].as_str().unwrap_or_default().to_lowercase())
+}
+
+#[test]
+fn little_is_in_view_at_first() -> Outcome {
+    // Why: the lab once opened as a cockpit, and beginners left within seconds. What is in view must still name the parts of Kafka.
+    const MAX_CONTROLS: i64 = 40;
+    const MAX_WORDS: i64 = 130;
+    let english = ["producer", "topic", "leader", "follower", "consumer", "apple", "test yourself", "what if"];
+    let korean = ["프로듀서", "토픽", "리더", "팔로워", "컨슈머", "apple", "퀴즈", "장애 영향"];
+    for (language, needed) in [("en-US", english), ("ko-KR", korean)] {
+        for size in [(1440, 900), (768, 1024), (390, 664)] {
+            let (browser, _site) = open(&Options { language, size, ..Options::default() })?;
+            browser.wait_for("return !!caption()?.textContent")?;
+            let (seen, text) = (browser.js(IN_VIEW)?, words_in_view(&browser)?);
+            let (controls, words) = (number(&seen, "/controls"), number(&seen, "/words"));
+            println!("{language} {size:?}: {controls} controls, {words} words");
+            ensure(controls <= MAX_CONTROLS && words <= MAX_WORDS, || format!("{language} {size:?}: {seen}"))?;
+            ensure(needed.iter().all(|word| text.contains(word)), || format!("{language} {size:?} lacks one of {needed:?}: {text}"))?;
+            ensure(["hw", "isr", "murmur2", "9092"].iter().all(|word| !text.split(' ').any(|seen| seen == *word)), || text.clone())?;
+            // Nothing covers the caption or Play, and neither needs scrolling.
+            let is_free = "return [caption(), one('button', 'Play') ?? one('button', '재생')].every((element) => {
+                const { x, width, top, bottom } = element.getBoundingClientRect();
+                return [top + 3, bottom - 3].every((y) => element.contains(document.elementFromPoint(x + width / 2, y)));
+            })";
+            ensure(browser.js(is_free)? == json!(true), || format!("{language} {size:?}: the caption or Play is hidden"))?;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn time_stands_until_the_first_act() -> Outcome {
+    // Why: without traffic, minutes pass in seconds. The controller moved the leaders of a pasted cluster before they were seen.
+    let (browser, _site) = open(&Options::default())?;
+    for pasted in [None, Some("Topic: orders Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 1,2,3")] {
+        if let Some(text) = pasted {
+            browser.press(&["i"])?;
+            browser.wait_for("return !!one('textbox', 'Pasted text')")?;
+            let paste = "const field = one('textbox', 'Pasted text'); field.value = arguments[0]; field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
+            browser.js_with(paste, &[json!(text)])?;
+            browser.wait_for("return one('button', 'Load this cluster').ariaDisabled === 'false'")?;
+            browser.click("one('button', 'Load this cluster')")?;
+            browser.wait_for("return playground.state().topics.orders.length === 1")?;
+        }
+        let began = time(&browser)?;
+        std::thread::sleep(Duration::from_millis(700));
+        ensure(time(&browser)? == began, || format!("time runs by itself after {pasted:?}"))?;
+        browser.js("playground.apply('cut 1 3')")?;
+        browser.wait_for(&format!("return playground.state().time > {began}"))?;
+    }
+    Ok(())
+}
+
+#[test]
+fn what_is_unfolded_is_remembered() -> Outcome {
+    // Why: an operator wants the numbers at every visit, and must not have to ask again.
+    let (browser, _site) = open_paused()?;
+    let watermarks = |count: usize| -> Outcome {
+        let seen = words_in_view(&browser)?.split(' ').filter(|word| *word == "hw").count();
+        ensure(seen == count, || format!("{seen} high watermarks are in view, not {count}"))
+    };
+    // A selected partition shows its own details.
+    browser.click("hits('p')[0]")?;
+    browser.click("one('button', 'Close', one('region', 'Selected'))")?;
+    browser.wait_for("return !one('complementary')")?;
+    watermarks(0)?;
+    for part in ["Details", "Events", "Timeline"] {
+        unfold(&browser, part)?;
+    }
+    browser.reload()?;
+    browser.wait_for(STANDS)?;
+    browser.wait_for(
+        "return !!one('region', 'Events') && !!one('textbox') && !!one('button', 'Auto speed') && !!one('button', 'Step back')",
+    )?;
+    watermarks(4)
+}
+
+#[test]
+fn without_a_key_both_partitioners_can_be_seen() -> Outcome {
+    // Why: blog posts promise round robin, so four records in one partition look like a bug.
+    let (browser, _site) = open_paused()?;
+    browser.js("const key = one('combobox', 'key'); key.value = ''; key.dispatchEvent(new Event('change', { bubbles: true }))")?;
+    browser.wait_for("return !!one('note', 'Without a key, Kafka no longer takes turns')")?;
+    let partitions_of_four = || -> Result<usize, String> {
+        let before = facts(&browser)?.len();
+        for _ in 0..4 {
+            browser.click("one('button', 'Send')")?;
+            pass(&browser, 1)?;
+        }
+        let said = facts(&browser)?;
+        let acknowledged = said[before..].iter().filter(|fact| fact.contains(" RecordAcknowledged "));
+        Ok(acknowledged.filter_map(|fact| fact.split_whitespace().nth(3)).collect::<BTreeSet<_>>().len())
+    };
+    ensure(partitions_of_four()? == 1, || "the sticky partitioner doesn't stick".into())?;
+    browser.click("one('button', 'round robin')")?;
+    pass(&browser, 1)?;
+    browser.wait_for("return one('button', 'round robin').ariaPressed === 'true'")?;
+    ensure(partitions_of_four()? == 4, || "round robin doesn't take turns".into())
+}
+
+#[test]
+fn the_tools_open_while_a_question_waits_on_a_phone() -> Outcome {
+    // Why: the menu stayed hidden until the question was answered, and then covered the result.
+    let (browser, _site) = open(&Options { size: (390, 800), ..Options::default() })?;
+    browser.click("hit('power/2')")?;
+    browser.wait_for("return !!document.querySelector('[data-question=asks]')")?;
+    browser.click("one('button', 'Tools')")?;
+    browser.wait_for("return !!section('Tools')").map(|_| ())
+}
+
+#[test]
+fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
+    // Why: the story ends with doors into the lab, and "Open this in the lab" takes a figure's run along.
+    let site = Site::serve(&super::site())?;
+    let browser = Browser::start(&Options::default())?;
+    let mut player = Player::open(OPENING).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    player.line("kill 2").map_err(|error| error.to_string())?;
+    let run = link::link(&player.lab, "", "");
+    for (query, is_open, home) in [
+        ("lang=ko&open=questions".to_owned(), "document.querySelector('[data-folder]')", "ko/"),
+        ("lang=en&open=application".to_owned(), "section('Your application')", "./"),
+        (format!("lang=en&open=search#{run}"), "section('Can this lose my data?')", "./"),
+    ] {
+        browser.go(&format!("{}?{query}", site.lab()))?;
+        browser.wait_for(STANDS)?;
+        browser.wait_for(&format!("return !!{is_open}"))?;
+        let found = browser.js("return [document.querySelector('h1 a').getAttribute('href'), location.href]")?;
+        ensure(found == json!([home, site.lab()]), || format!("{query}: the link home and the address are {found}"))?;
+    }
+    let linked = state(&browser)?;
+    ensure(linked["playing"] == json!(false) && linked["brokers"]["2"]["running"] == json!(false), || format!("the run is {linked}"))
+}
+
+#[test]
+fn says_that_it_is_loading() -> Outcome {
+    // Why: on a slow line, an empty drawing looked broken for many seconds.
+    let site = Site::serve(&super::site())?;
+    let browser = Browser::start(&Options::default())?;
+    browser.cdp("Network.enable", &json!({}))?;
+    browser.cdp(
+        "Network.emulateNetworkConditions",
+        &json!({"offline": false, "latency": 0, "downloadThroughput": 400_000, "uploadThroughput": -1}),
+    )?;
+    browser.js_with("location.href = arguments[0]", &[json!(format!("{}?lang=ko", site.lab()))])?;
+    browser.wait_for("return !window.playground && /불러오는 중… \\(\\d.\\d MB\\).*프로듀서/.test(document.body?.innerText)").map(|_| ())
+}
