@@ -3,10 +3,10 @@
 use kafka_playground::lab::comparison::Contrast;
 use kafka_playground::lab::player::OPENING;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::question::index::Section;
+use kafka_playground::question::index::{self, Section};
 use kafka_playground::question::{FILES, Question, Texts, draft, is_lesson, lesson, link_of};
 use kafka_playground::sim::rng::Rng;
-use kafka_playground::text::Lang;
+use kafka_playground::text::{Kind, Lang};
 use std::path::Path;
 
 fn shelf() -> std::path::PathBuf {
@@ -43,12 +43,33 @@ fn a_wrong_question_is_refused_with_its_place() {
         (0, "wait 12s", "wait {12s}", "found `{12s}`, expected 2 to 12 values"),
         (0, "1 [leader] * apple=2\n*\n*", "*\n*\n*", "found that `broker-1` and `broker-3` both come true"),
         (1, "none: No one until broker-2 is back\n", "", "scenario.txt:10: found `none`, expected its text in every language"),
-        (1, "title:", "tilte:", "en.txt:9: found no `title`"),
+        (1, "title:", "tilte:", "en.txt:10: found no `title`"),
         (2, "why:", "why: a\nwyh:", "ko.txt:7: found `wyh`, expected a key that the scenario uses; the nearest is `why`"),
         (1, "none: ", "none: No one, not at all, never again, ", "letters, expected at most 30"),
     ] {
         let error = refused(file, from, to);
         assert!(error.contains(expected), "{error}\ndoes not say\n{expected}");
+    }
+}
+
+#[test]
+fn the_course_teaches_first_and_names_only_what_is_drawn() {
+    // Why: a beginner can't answer a question whose words are new, or one about `apple=2` when the picture shows only offsets.
+    let sections = index::parse(&std::fs::read_to_string(shelf().join("index.txt")).expect("the index")).expect("its sections");
+    for folder in sections.iter().flat_map(|section| &section.entries).map(|entry| &entry.folder) {
+        let texts = texts(folder);
+        let question = question(&texts).expect("a question");
+        let undrawn: Vec<&str> =
+            texts[0].split_whitespace().filter_map(|word| word.strip_prefix("key=").or(word.strip_prefix("value="))).collect();
+        for (lang, file) in [(Lang::En, &texts[1]), (Lang::Ko, &texts[2])] {
+            let words = question.words(lang);
+            assert!(words.get("intro").is_some(), "{folder} has no intro in {lang:?}");
+            let pieces = file.lines().filter_map(|line| words.get(line.split_once(": ")?.0)).flat_map(|text| text.0);
+            for code in pieces.filter(|piece| piece.kind == Kind::Code) {
+                let name = code.text.split('=').next().unwrap_or_default();
+                assert!(!undrawn.contains(&name), "{folder} names `{}`, which the picture does not show", code.text);
+            }
+        }
     }
 }
 
@@ -111,7 +132,10 @@ fn a_lesson_travels_in_a_link() {
     assert!(is_lesson(&text) && !is_lesson(OPENING) && lesson("1.0.AAAA").is_none());
     let section = Section::of_lesson(&link).expect("a lesson");
     let titles: Vec<&str> = section.entries.iter().map(|entry| entry.title(Lang::En)).collect();
-    assert_eq!(titles, ["acks=1 or all: what do I risk?", "Do I read records in the order they were sent?", "리더가 죽었습니다"]);
+    assert_eq!(
+        titles,
+        ["acks=1, and the leader dies. Is my record safe?", "Are records read in the order they were sent?", "리더가 죽었습니다"]
+    );
     let run = |number: usize| {
         let texts = Texts::of_link(&link, number).expect("its texts");
         Question::parse(&texts).and_then(|question| question.run()).expect("a run")

@@ -7,6 +7,7 @@ use crate::world::describe::describe;
 
 const EN: &str = "\
 title: What happens next?
+intro: What the reader needs to know in order to answer.
 core: The sentence to remember.
 ask: What has happened so far. **What comes next?**
 first: What this run shows
@@ -16,6 +17,7 @@ why: The reason, in one or two sentences.
 
 const KO: &str = "\
 title: 이제 어떻게 될까요?
+intro: 답을 고르려면 알아야 할 것.
 core: 기억할 한 문장.
 ask: 지금까지 일어난 일. **이제 어떻게 될까요?**
 first: 이 실행의 결과

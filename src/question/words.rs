@@ -57,10 +57,11 @@ impl Words {
             let room = match lines {
                 Some(lines) => lines * LINE,
                 None if scenario.options.contains(key) => LINE / 2,
+                None if key == "intro" => 3 * LINE,
                 None if wrongs.contains(key) => 2 * LINE,
                 None => {
                     let known = needed.iter().map(|(key, _)| *key).chain(scenario.options.iter().chain(&wrongs).map(String::as_str));
-                    let meant = nearest(key, known).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
+                    let meant = nearest(key, known.chain(["intro"])).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
                     return Err(wrong(format!("found `{key}`, expected a key that the scenario uses{meant}")));
                 }
             };

@@ -19,14 +19,14 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
     };
     let (who, said) = match command {
         Command::Send { producer, send } | Command::Produce { producer, send } => {
-            let said = match (&send.key, acks) {
-                (Some(key), Some(acks)) => {
-                    say("sends key %0 with %1", "키가 %0인 레코드를 %1|로 보냄", &[Code(key), Code(&format!("acks={acks}"))])
+            let count = send.count.unwrap_or(1);
+            let said = match (&send.key, acks, &send.value) {
+                (Some(key), Some(acks), _) => {
+                    let args = [Code(key), Code(&format!("acks={acks}")), Text(&count)];
+                    say("sends %2 record|s with key %0 and %1", "키가 %0인 레코드 %2개를 %1|로 보냄", &args)
                 }
-                _ => match &send.value {
-                    Some(value) => say("sends %0", "%0|을 보냄", &[Code(value)]),
-                    None => say("sends a record", "레코드를 보냄", &[]),
-                },
+                (_, _, Some(value)) if count == 1 => say("sends a record with value %0", "값이 %0인 레코드를 보냄", &[Code(value)]),
+                _ => say("sends %0 record|s", "레코드 %0개를 보냄", &[Text(&count)]),
             };
             (producer.clone(), said)
         }
@@ -44,17 +44,18 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
             (partition.to_string().into(), say("goes back to its preferred leader", "선호 리더로 되돌림", &[]))
         }
         Command::DeleteRecords { partition, offset } => {
-            (partition.to_string().into(), say("loses its records before offset %0", "오프셋 %0 앞의 레코드 삭제", &[Text(offset)]))
+            (partition.to_string().into(), say("has its records before offset %0 deleted", "오프셋 %0 앞의 레코드 삭제", &[Text(offset)]))
         }
-        Command::Slow { from, to, .. } => (node(from), say("is far from %0", "%0|과 멀어짐", &[Name(&node(to))])),
+        Command::Slow { from, to, .. } => (node(from), say("gets a slow link to %0", "%0|과의 연결이 느려짐", &[Name(&node(to))])),
         Command::Consumer { consumer, group: Some(group), .. } | Command::Share { consumer, group, .. } => {
-            (consumer.clone(), say("joins the group %0", "그룹 %0에 참여", &[Code(group)]))
+            (consumer.clone(), say("joins group %0", "그룹 %0에 합류", &[Code(group)]))
         }
         Command::Poll { consumer, on: false } => {
             (consumer.clone(), say("is busy and does not poll", "처리 중이라 poll()을 호출하지 않음", &[]))
         }
         Command::Poll { consumer, on: true } => (consumer.clone(), say("is done and polls again", "처리를 마치고 다시 poll() 호출", &[])),
-        Command::Freeze { client } => (client.clone(), say("is paused", "멈춤", &[])),
+        Command::Freeze { client } => (client.clone(), say("is paused", "일시 정지됨", &[])),
+        Command::Resume { node: name } => (node(name), say("is resumed", "다시 동작", &[])),
         Command::Thaw { client } => (client.clone(), say("is resumed", "다시 동작", &[])),
         Command::Close { client } => (client.clone(), say("closes", "종료", &[])),
         Command::Producer { producer, .. } => (producer.clone(), say("starts", "시작", &[])),
@@ -65,10 +66,12 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
         Command::Commit { client } => (client.clone(), say("commits", "커밋", &[])),
         Command::Abort { producer } => (producer.clone(), say("aborts", "중단", &[])),
         Command::Begin { producer } => (producer.clone(), say("begins a transaction", "트랜잭션 시작", &[])),
-        Command::Cut { from, to, one_way: false } => (node(from), say("is cut off from %0", "%0|과 연결이 끊김", &[Name(&node(to))])),
-        Command::Cut { from, to, one_way: true } => (node(from), say("can't reach %0", "%0에 닿지 못함", &[Name(&node(to))])),
+        Command::Cut { from, to, one_way: false } => (node(from), say("is cut off from %0", "%0|과의 연결이 끊김", &[Name(&node(to))])),
+        Command::Cut { from, to, one_way: true } => {
+            (node(from), say("can no longer reach %0", "%0|로 가는 연결이 끊김", &[Name(&node(to))]))
+        }
         Command::Heal { .. } => ("".into(), say("The links work again", "연결 복구", &[])),
-        Command::Partitions { topic, count } => (topic.clone(), say("gets more partitions: %0", "파티션을 %0개로 늘림", &[Text(count)])),
+        Command::Partitions { topic, count } => (topic.clone(), say("grows to %0 partitions", "파티션을 %0개로 늘림", &[Text(count)])),
         other => ("".into(), say("%0", "%0", &[Code(other)])),
     };
     Sentence { voice: Voice::You, who: who.to_string(), said }
@@ -76,7 +79,7 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
 
 /// Which question of how many is open.
 pub fn question_of(lang: Lang, number: usize, total: usize) -> String {
-    say(lang, "question %0 of %1", "질문 %0 / %1", &[Text(&number), Text(&total)]).text()
+    say(lang, "Question %0 of %1", "질문 %0 / %1", &[Text(&number), Text(&total)]).text()
 }
 
 /// How many questions have an answer.
@@ -106,7 +109,7 @@ pub fn square_name(lang: Lang, values: &str, ending: Option<&str>) -> String {
 pub fn leader_asked(lang: Lang, failed: i32, partition: &str, replicas: &[i32]) -> Rich {
     say(
         lang,
-        "%0 is down, and the controller does not know it yet. The replicas of %1 are listed as %2. **Who will lead next?** Click a copy.",
+        "%0 is down, and the controller does not know it yet. The list of replicas of %1 is %2. **Who will lead next?** Click a replica.",
         "%0|이 죽었지만 컨트롤러는 아직 모릅니다. %1의 복제본 목록은 %2입니다. **다음 리더는 누구일까요?** 복제본을 눌러 보세요.",
         &[Broker(failed), Code(&partition), Ids(replicas)],
     )
@@ -117,13 +120,12 @@ pub fn leader_hint(lang: Lang, partition: &str) -> String {
     say(lang, "Who will lead %0 next?", "%0의 다음 리더는?", &[Code(&partition)]).text()
 }
 
-/// Why this broker leads now, and why that took so long: the session counts from the last heartbeat, the pause from the failure.
-pub fn leader_elected(lang: Lang, (failed, session): (i32, Micros), replicas: &[i32], leader: i32, partition: &str, pause: Micros) -> Rich {
-    let (pause, session) = (span(lang, pause), span(lang, session));
+/// Why this broker leads now, and why that took so long. `pause` counts from the failure.
+pub fn leader_elected(lang: Lang, failed: i32, replicas: &[i32], leader: i32, partition: &str, pause: Micros) -> Rich {
     say(
         lang,
-        "%1 leads %2 now: in the list of replicas, %0, it is the first that is alive and in sync. That took %3: the controller gave %4 up %5 after its last heartbeat.",
-        "이제 %1|이 %2의 리더입니다. 복제본 목록 %0에서 살아 있고 동기화된 첫 브로커입니다. %3 걸렸습니다. 컨트롤러가 %4의 마지막 하트비트부터 %5를 기다렸기 때문입니다.",
-        &[Ids(replicas), Broker(leader), Code(&partition), Text(&pause), Broker(failed), Text(&session)],
+        "%1 leads %2 now: it is the first in the list of replicas, %0, that is alive and in sync. That took %3, because the controller first waited for a heartbeat from %4.",
+        "이제 %1|이 %2의 리더입니다. 복제본 목록 %0에서 살아 있고 동기화된 첫 브로커입니다. 컨트롤러가 %4의 하트비트를 기다리느라 %3 걸렸습니다.",
+        &[Ids(replicas), Broker(leader), Code(&partition), Text(&span(lang, pause)), Broker(failed)],
     )
 }

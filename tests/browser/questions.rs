@@ -73,24 +73,21 @@ fn answer_all(language: &'static str, lang: Lang) -> Outcome {
         }
         let ask = question.words(lang).get("ask").unwrap_or_default().text();
         browser.wait_for(&format!("return caption()?.textContent === {}", json!(ask)))?;
-        ensure(!text(&browser, "document.querySelector('header')")?.contains(entry.title(lang)), || {
-            format!("{}: the title gives the answer away", place())
-        })?;
+        let intro = question.words(lang).get("intro").unwrap_or_default().text();
+        let taught = [text(&browser, TITLE)?, text(&browser, "document.querySelector('[data-intro]')")?];
+        ensure(taught == [entry.title(lang), &intro], || format!("{}: above the question stands {taught:?}", place()))?;
         let options = browser.wait_for(ASKS)?;
         ensure(options == json!(question.options().len()), || format!("{}: {options} answers", place()))?;
         browser
             .click(&format!("document.querySelectorAll('[data-question] [role=group] button')[{}]", number % question.options().len()))?;
         browser.wait_for(TOLD)?;
-        ensure(text(&browser, TITLE)? == entry.title(lang), || format!("{}: the title is missing", place()))?;
         let expected = run.right.map(|right| question.label(lang, right).text()).unwrap_or_default();
         let right = text(&browser, "document.querySelector('[data-right] > span:last-child')")?;
         ensure(right == expected, || format!("{}: `{right}` proves right, natively `{expected}`", place()))?;
         let why = question.words(lang).get("why").unwrap_or_default().text();
         let said = text(&browser, "one('status')")?;
         ensure(said.ends_with(&why) && said.contains(&expected), || format!("{}: the live region says `{said}`", place()))?;
-        ensure(!text(&browser, &format!("one('list', '{}')", Word::Why.of(lang)))?.is_empty(), || {
-            format!("{}: nothing says why", place())
-        })?;
+        ensure(!text(&browser, "document.querySelector('aside details ol')")?.is_empty(), || format!("{}: no steps", place()))?;
         // Every square of "Try it" comes to an end.
         browser.wait_for("return !document.querySelector('aside [aria-busy=true]')")?;
         let next = [Word::NextQuestion, Word::BackToMyRun].map(|word| word.of(lang));
@@ -106,19 +103,14 @@ fn answer_all(language: &'static str, lang: Lang) -> Outcome {
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
-/// The first question as a screen reader tells it: what it says by itself, and the names of what can be reached. Times are left out.
-const STORY: [&str; 13] = [
-    "apple=2 is on its way to broker-2. How many of the three brokers will have it when p1 hears \"stored\"?",
-    "One",
-    "Two",
-    "All three",
-    "You expected: One. What happened: All three. All three brokers are in sync (in the ISR), so p1 gets its answer, the ack, only when all three have the record.",
-    "1 p1 sends key apple with acks=all",
-    "2 broker-2 appends orders-1@1 in epoch 0; log end 1 → 2",
-    "3 broker-3 copies orders-1@1",
-    "4 broker-1 copies orders-1@1",
-    "5 broker-2 orders-1: high watermark 1 → 2",
-    "6 p1 gets the ack for orders-1@1, 16 ms after send()",
+/// The first question as a screen reader tells it: what it says by itself, and the names of what can be reached.
+const STORY: [&str; 6] = [
+    "The producer p1 writes records to a broker, and consumers read them. Each box is a record, and the number in it is its offset. \
+     c1 (billing) has read offsets 0 and 1. Now c2 (shipping) starts from the beginning. What will it find?",
+    "Nothing: c1 took them",
+    "The same two records",
+    "You expected: Nothing: c1 took them. What happened: The same two records. \
+     c1 only moved its own bookmark. Both records stayed in the log, so c2 reads them too.",
     "Ask again",
     "Next question",
 ];
@@ -151,18 +143,36 @@ fn a_question_by_keyboard_alone() -> Outcome {
     let mut story = vec![asked.to_owned()];
     story.extend(answers);
     story.push(told.to_owned());
-    story.extend(browser.names("[...all('button', '', one('list', 'Why?')), one('button', 'Ask again'), one('button', 'Next question')]")?);
-    let untimed = |line: &String| match line.rsplit_once(' ') {
-        Some((line, time)) if time.starts_with("0:") => line.to_owned(),
-        _ => line.clone(),
-    };
-    let story: Vec<String> = story.iter().map(untimed).collect();
+    story.extend(browser.names("all('button', '', one('group', 'Your guess'))")?);
     ensure(story == STORY, || format!("it tells: {story:#?}"))?;
     // Enter leads on, Esc back to the run that the person came from.
     browser.press(&[key::ENTER])?;
     browser.wait_for("return /four records/.test(caption()?.textContent) && !document.querySelector('[data-question=decided]')")?;
     browser.press(&["\u{e00c}"])?;
     browser.wait_for("return !document.querySelector('[data-question]') && !!playground.state().consumers.c3").map(|_| ())
+}
+
+#[test]
+fn on_a_phone_the_whole_answer_stands_under_the_scene() -> Outcome {
+    // Why: what stands only in the sheet is not seen there, and numbers on the scene mean nothing without their list.
+    let (browser, _site) = open(&Options { size: (390, 664), ..still("en-US") })?;
+    browser.press(&["q"])?;
+    shelf_is_open(&browser)?;
+    browser.js(OPEN_ACKS)?;
+    browser.wait_for(ASKS)?;
+    browser.press(&["1"])?;
+    browser.wait_for(TOLD)?;
+    let shown = browser.js("return document.querySelector('[data-question]').innerText")?;
+    let (question, _) = question("acks")?;
+    for key in ["why", "wrong.kept", "core", "gone"] {
+        let words = question.words(Lang::En).get(key).unwrap_or_default().text();
+        ensure(shown.as_str().is_some_and(|shown| shown.contains(&words)), || format!("`{key}` is missing in {shown}"))?;
+    }
+    let has_numbers = "[...document.querySelectorAll('[data-step]')].some((number) => number.getBoundingClientRect().width > 0)";
+    ensure(browser.js(&format!("return {has_numbers}"))? == json!(false), || "numbers stand without their list".into())?;
+    browser.click("one('button', 'Look closer')")?;
+    browser.click("document.querySelector('aside summary')")?;
+    browser.wait_for(&format!("return {has_numbers}")).map(|_| ())
 }
 
 #[test]
@@ -203,10 +213,12 @@ fn a_link_leads_to_the_question() -> Outcome {
 #[test]
 fn a_lesson_opens_from_a_link_and_from_a_file() -> Outcome {
     // Why: a teacher has no site of their own. The class gets one question after another, in the one language that there is.
+    // A question without an intro may have its answer in its title.
     let file = |folder: &str, file: &str| std::fs::read_to_string(shelf().join(folder).join(file)).map_err(|e| e.to_string());
     let mut lesson = String::new();
     for folder in ["leader-writes", "order"] {
-        lesson += &Texts([Some(file(folder, FILES[0])?), None, Some(file(folder, FILES[2])?)]).to_string();
+        let words: String = file(folder, FILES[2])?.split_inclusive('\n').filter(|line| !line.starts_with("intro:")).collect();
+        lesson += &Texts([Some(file(folder, FILES[0])?), None, Some(words)]).to_string();
     }
     let (browser, site) = open(&still("en-US"))?;
     let ends = "return !document.querySelector('[data-question]') && !!playground.state().consumers.c3";
@@ -220,11 +232,13 @@ fn a_lesson_opens_from_a_link_and_from_a_file() -> Outcome {
         } else {
             browser.js_with("location.hash = arguments[0]", &[json!(link_of(&lesson))])?;
         }
-        for ask in ["broker-2가 방금 죽었습니다", "서로 다른 키로"] {
+        for ask in ["broker-2가 방금 죽었습니다", "어느 쪽을 먼저"] {
             browser.wait_for(&format!("return caption()?.textContent.includes({})", json!(ask)))?;
             browser.wait_for(ASKS)?;
+            ensure(text(&browser, TITLE)?.is_empty(), || "the title gives the answer away".into())?;
             browser.press(&["1"])?;
             browser.wait_for(TOLD)?;
+            ensure(!text(&browser, TITLE)?.is_empty(), || "the title is missing".into())?;
             browser.click("one('button', 'Next question') ?? one('button', 'Back to my run')")?;
         }
         browser.wait_for(ends)?;

@@ -2,10 +2,10 @@
 
 use crate::app::act::{Act, Filter, Selected};
 use crate::app::screen::Screen;
-use crate::app::stage::why::voice_class;
+use crate::app::stage::why::{statement, voice_class};
 use crate::app::ui::arrow_keys::roam;
 use crate::app::ui::still::{has, use_still};
-use crate::app::ui::{Ui, chosen, clock_at, rich, set_if_changed};
+use crate::app::ui::{Ui, chosen, clock_at, set_if_changed};
 use kafka_playground::kafka::fact::{Fact, Kind};
 use kafka_playground::lab::comparison::Side;
 use kafka_playground::lab::player::Player;
@@ -207,7 +207,7 @@ fn line(ui: &Ui, row: &FactRow, is_newest: bool) -> Html {
         <li key={row.number} class={voice_class(row.voice)}>
             <button type="button" data-roam="true" tabindex={if is_newest { "0" } else { "-1" }} title={ui.say(Word::Why)} onclick={why}>
                 <time>{ &*row.clock }</time>
-                <span class="facts-said"><b>{ &*row.who }</b>{ " " }{ rich(&row.said) }</span>
+                <span class="facts-said">{ statement(ui, &row.who, &row.said) }</span>
             </button>
         </li>
     }

@@ -6,7 +6,7 @@ use kafka_playground::lab::Lab;
 use kafka_playground::lab::why::{CauseStep, Question, What, why_all};
 use kafka_playground::scene::cursor::Cursor;
 use kafka_playground::sim::{Micros, NodeId};
-use kafka_playground::text::{Lang, Sentence, Voice, Word, happens, moment};
+use kafka_playground::text::{Lang, Rich, Sentence, Voice, Word, happens, moment};
 use kafka_playground::world::World;
 use kafka_playground::world::trace::Entry;
 use std::rc::Rc;
@@ -133,11 +133,16 @@ pub(crate) fn row_to(ui: &Ui, (index, line): (usize, &Line), act: Act) -> Html {
         <li class={voice_class(line.told.voice)}>
             <button type="button" onclick={ui.act(act)}>
                 <span class="chain-number num">{ index + 1 }</span>
-                <span class="chain-said"><b>{ &line.told.who }</b>{ " " }{ rich(&line.told.said) }</span>
+                <span class="chain-said">{ statement(ui, &line.told.who, &line.told.said) }</span>
                 <time>{ &*clock_at(line.at) }</time>
             </button>
         </li>
     }
+}
+
+/// A name and what is said about it. Korean needs a colon between them, because the name has no particle.
+pub(crate) fn statement(ui: &Ui, who: &str, said: &Rich) -> Html {
+    html! { <><b>{ who }</b>{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(said) }</> }
 }
 
 /// The class of whatever somebody says.

@@ -1,8 +1,8 @@
-//! The open question under the rack, in the place of caption and legend: what it asks, and the answers.
+//! The open question under the scene, in the place of caption and legend: what it teaches and asks, then the answer and its reason.
 
 use super::Phase;
-use super::panel::{AskedView, ways_out};
-use crate::app::act::{Act, Questions, RailPage, Time};
+use super::panel::AskedView;
+use crate::app::act::{Act, Questions, RailPage, Sheet, Time};
 use crate::app::ui::{Ui, explained, focus, icon, rich};
 use kafka_playground::text::{Rich, Word, question_of};
 use std::rc::Rc;
@@ -35,12 +35,12 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
         }
         let is_right = view.right == Some(index);
         html! {
-            <span class={classes!("button", is_guess.then_some("is-yours"), is_right.then_some("is-primary"))} data-right={is_right.then_some("true")}>
+            <span class={classes!("button", is_guess.then_some("is-yours"), is_right.then_some("is-right"))} data-right={is_right.then_some("true")}>
                 if is_right {
                     { icon("check") }<span class="visually-hidden">{ ui.say(Word::Happened) }</span>
                 }
                 if is_guess {
-                    <b class="question-yours">{ ui.say(Word::YourAnswer) }</b>
+                    <b class="question-yours">{ ui.say(Word::YourGuess) }{ ":" }</b>
                 }
                 <span>{ rich(label) }</span>
             </span>
@@ -52,25 +52,79 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
         Phase::Plays => "plays",
         Phase::Decided => "decided",
     };
+    let is_own = view.number == 0;
+    let play = html! {
+        <button type="button" class="button" onclick={ui.act(Act::Time(Time::Toggle))}>{ icon("play") }{ ui.say(Word::LetTimeRun) }</button>
+    };
+    let note = |label: Word, text: &Rich| html! { <p class="question-note"><b>{ ui.say(label) }</b>{ " " }{ explained(text) }</p> };
     html! {
-        <div class={classes!("stage-foot", "question-foot", is_told.then_some("is-decided"))} data-question={phase}>
-            if view.number > 0 {
-                <p class="question-number">{ question_of(ui.lang, view.number, view.total) }</p>
+        <div class={classes!("stage-foot", "question-foot", is_told.then_some("is-decided"), (!is_own).then_some("is-listed"))} data-question={phase}>
+            if !is_own {
+                <h2 class="question-heading">
+                    <span>{ question_of(ui.lang, view.number, view.total) }</span>
+                    if let Some(title) = &view.title {
+                        <b data-title="true">{ rich(title) }</b>
+                    }
+                </h2>
             }
-            <p ref={place} class="caption" data-caption="true" tabindex="-1">{ explained(&view.caption) }</p>
+            <div class="question-text">
+                if let Some(intro) = view.intro.as_ref().filter(|_| view.phase == Phase::Asks) {
+                    <p class="question-note" data-intro="true">{ explained(intro) }</p>
+                }
+                <p ref={place} class="caption" data-caption="true" tabindex="-1">{ explained(&view.caption) }</p>
+                if let Some(comment) = &view.comment {
+                    { note(Word::AboutYourGuess, comment) }
+                }
+                if is_told && !is_own {
+                    { note(Word::Remember, &view.core) }
+                }
+            </div>
             <div class="question-answers" role="group" aria-label={ui.say(Word::YourGuess)}>
                 { for view.options.iter().enumerate().map(answer) }
                 if view.phase == Phase::Asks && view.options.is_empty() {
-                    <button type="button" class="button" onclick={ui.act(Act::Time(Time::Toggle))}>{ icon("play") }{ ui.say(Word::LetTimeRun) }</button>
-                }
-                if is_told && view.number == 0 {
-                    <button type="button" class="button" onclick={ui.act(Act::Time(Time::Toggle))}>{ icon("play") }{ ui.say(Word::LetTimeRun) }</button>
+                    { play }
+                } else if is_told && is_own {
+                    { play }
                     <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Questions))}>{ ui.say(Word::MoreQuestions) }</button>
+                } else if is_told {
+                    { onward(ui, view.has_next) }
                 }
             </div>
-            if !is_told {
-                { ways_out(ui, view.phase == Phase::Asks && !view.options.is_empty()) }
-            }
+            <div class="question-leave">{ links(ui, view) }</div>
         </div>
+    }
+}
+
+/// Asks the question again, or the next one.
+fn onward(ui: &Ui, has_next: bool) -> Html {
+    let again = ui.say(Word::AskAgain);
+    let (next, act) = if has_next { (Word::NextQuestion, Questions::Next) } else { (Word::BackToMyRun, Questions::Leave) };
+    html! {
+        <div class="question-next">
+            <button type="button" class="button" aria-label={again} title={again} onclick={ui.act(Act::Questions(Questions::Again))}>
+                { icon("again") }
+            </button>
+            <button type="button" class="button is-primary" onclick={ui.act(Act::Questions(act))}>{ ui.say(next) }</button>
+        </div>
+    }
+}
+
+/// Goes on without a guess, opens the rail where it is folded, or goes back to the run before.
+fn links(ui: &Ui, view: &AskedView) -> Html {
+    let link = |class: Option<&'static str>, word: Word, act: Act| {
+        html! { <button type="button" class={classes!("link-button", class)} onclick={ui.act(act)}>{ ui.say(word) }</button> }
+    };
+    html! {
+        <>
+            if view.phase == Phase::Asks && !view.options.is_empty() {
+                { link(None, Word::WithoutGuess, Act::Time(Time::Toggle)) }
+            }
+            if view.phase == Phase::Decided && view.number > 0 {
+                { link(Some("question-more"), Word::LookCloser, Act::Sheet(Sheet::Half)) }
+            }
+            if view.phase != Phase::Decided || view.has_next {
+                { link(None, Word::LeaveForNow, Act::Questions(Questions::Leave)) }
+            }
+        </>
     }
 }

@@ -311,7 +311,9 @@ impl QuestionsState {
                 player.playing = false;
                 (asked.phase, asked.seen) = (Phase::Decided, Horizon::of(&player.lab, false));
                 let outcome = asked.run.outcome;
-                asked.causes = outcome.map(|fact| why(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
+                // The causes of one record don't explain an answer about a whole topic; the steps of the story stay then.
+                let traced = outcome.filter(|_| !matches!(asked.run.shows(player.lab.now()), Some(Thing::Topic(_))));
+                asked.causes = traced.map(|fact| why(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
                 Rc::make_mut(&mut self.progress).note(&asked.folder, Attempt::Answered);
                 return Some(QuestionEvent::Decided { outcome, is_judged: asked.run.right.is_some() });
             }
@@ -356,10 +358,11 @@ impl QuestionsState {
             return Some(own.view(lang).caption.text());
         }
         let asked = self.asked.as_ref()?;
-        let text = |key: &str| asked.question.words(lang).get(key).unwrap_or_default().text();
+        let words = asked.question.words(lang);
+        let text = |key: &str| words.get(key).unwrap_or_default().text();
         let label = |option: usize| asked.question.label(lang, option).text();
         Some(match asked.phase {
-            Phase::Asks => text("ask"),
+            Phase::Asks => Rich::sentences(["intro", "ask"].map(|key| words.get(key).unwrap_or_default())).text(),
             Phase::Plays => return None,
             Phase::Decided => match asked.run.right {
                 Some(right) => question_decided(lang, asked.guess.map(label), &label(right), &text("why")),
@@ -368,9 +371,9 @@ impl QuestionsState {
         })
     }
 
-    /// What stands for the name of the open question's run: its title often gives the answer away.
+    /// What stands for the name of the open question's run: without an intro, its title may give the answer away.
     fn alias(&self, lang: Lang) -> Option<String> {
-        self.asked.as_ref().filter(|asked| !asked.shows_title())?;
+        self.asked.as_ref().filter(|asked| !asked.shows_title(lang))?;
         let (number, total) = self.place();
         Some(question_of(lang, number, total))
     }
@@ -425,7 +428,8 @@ impl QuestionsState {
         let view = AskedView {
             number,
             total,
-            title: asked.shows_title().then(|| text("title")),
+            title: asked.shows_title(lang).then(|| text("title")),
+            intro: words.get("intro"),
             caption,
             options: (0..asked.question.options().len()).map(|option| asked.question.label(lang, option)).collect(),
             phase: asked.phase,
@@ -480,9 +484,9 @@ impl QuestionsState {
 }
 
 impl OpenQuestion {
-    /// Whether the title can't give the answer away.
-    fn shows_title(&self) -> bool {
-        self.phase == Phase::Decided || self.question.options().is_empty()
+    /// Whether the title can't give the answer away. A question without an intro may count on its title being hidden.
+    fn shows_title(&self, lang: Lang) -> bool {
+        self.phase == Phase::Decided || self.question.options().is_empty() || self.question.words(lang).get("intro").is_some()
     }
 
     fn show(&mut self, choice: Choice, lab: Lab, session: &mut Session) {

@@ -17,8 +17,6 @@ pub(super) struct OwnRunQuestion {
     partition: TopicPartition,
     failed: i32,
     failed_at: Micros,
-    /// How long the controller waits for its heartbeat.
-    session: Micros,
     /// How long the partition had no leader.
     pause: Micros,
     /// The brokers that could take over, as they stand on the scene.
@@ -45,7 +43,6 @@ impl OwnRunQuestion {
             partition,
             failed,
             failed_at: world.now,
-            session: world.session_timeout(),
             pause: 0,
             heirs,
             replicas,
@@ -90,7 +87,7 @@ impl OwnRunQuestion {
         let (partition, is_decided) = (self.partition.to_string(), self.phase == Phase::Decided);
         AskedView {
             caption: if is_decided {
-                leader_elected(lang, (self.failed, self.session), &self.replicas, self.leader, &partition, self.pause)
+                leader_elected(lang, self.failed, &self.replicas, self.leader, &partition, self.pause)
             } else {
                 leader_asked(lang, self.failed, &partition, &self.replicas)
             },

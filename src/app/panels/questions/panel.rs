@@ -1,9 +1,9 @@
-//! The open question in the rail: the story up to where it asks; then why it came as it did, other values to try, and the next question.
+//! The open question in the rail: the story up to where it asks; then other values to try, and the steps that led to the outcome.
 
 use super::Phase;
 use super::trials::{TrialsView, trials};
-use crate::app::act::{Act, Questions, Time};
-use crate::app::stage::why::{Line, chain, row};
+use crate::app::act::{Act, Questions};
+use crate::app::stage::why::{Line, row};
 use crate::app::ui::{Ui, icon, rich};
 use kafka_playground::lab::change::Change;
 use kafka_playground::text::twin::see_beside;
@@ -19,6 +19,8 @@ pub(crate) struct AskedView {
     pub(crate) total: usize,
     /// None as long as it could give the answer away.
     pub(crate) title: Option<Rich>,
+    /// What is taught before the question is asked.
+    pub(crate) intro: Option<Rich>,
     pub(crate) caption: Rich,
     pub(crate) options: Vec<Rich>,
     pub(crate) phase: Phase,
@@ -55,78 +57,33 @@ pub(crate) fn Panel(PanelProps { ui, view, why }: &PanelProps) -> Html {
                 <h2 class="kicker">{ question_of(ui.lang, view.number, view.total) }</h2>
                 { ui.icon_button("x", Word::LeaveForNow, Act::Questions(Questions::Leave)) }
             </header>
-            if let Some(title) = &view.title {
-                <p class="question-title" data-title="true">{ rich(title) }</p>
+            if view.phase == Phase::Decided {
+                { experiments(ui, view, why) }
+            } else if !view.steps.is_empty() {
+                <h3>{ ui.say(Word::SoFar) }</h3>
+                <ol class="chain">{ for view.steps.iter().enumerate().map(|line| row(ui, line)) }</ol>
             }
-            { if view.phase == Phase::Decided { outcome(ui, view, why) } else { story(ui, view) } }
         </section>
     }
 }
 
-/// What has happened, and what is to come.
-fn story(ui: &Ui, view: &AskedView) -> Html {
-    let is_asking = view.phase == Phase::Asks && !view.options.is_empty();
-    let step = |number: usize, class: &'static str, word: Word| {
-        html! { <li {class}><span class="chain-number num">{ number }</span><span class="chain-said">{ ui.say(word) }</span></li> }
-    };
-    let count = view.steps.len();
+/// What there is to explore once the answer is known.
+fn experiments(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
     html! {
         <>
-            <ol class="chain question-steps">
-                { for view.steps.iter().enumerate().map(|line| row(ui, line)) }
-                if is_asking {
-                    { step(count + 1, "is-now", Word::YourGuess) }
-                }
-                { step(count + if is_asking { 2 } else { 1 }, "is-to-come", Word::RunToTheEnd) }
-            </ol>
-            { ways_out(ui, is_asking) }
-        </>
-    }
-}
-
-/// On without a guess, or back to the run before.
-pub(super) fn ways_out(ui: &Ui, is_asking: bool) -> Html {
-    html! {
-        <div class="question-leave">
-            if is_asking {
-                <button type="button" class="link-button" onclick={ui.act(Act::Time(Time::Toggle))}>{ ui.say(Word::WithoutGuess) }</button>
+            if let Some(view) = &view.trials {
+                { trials(ui, view) }
             }
-            <button type="button" class="link-button" onclick={ui.act(Act::Questions(Questions::Leave))}>{ ui.say(Word::LeaveForNow) }</button>
-        </div>
-    }
-}
-
-fn outcome(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
-    let again = ui.say(Word::AskAgain);
-    let (next, act) = if view.has_next { (Word::NextQuestion, Questions::Next) } else { (Word::BackToMyRun, Questions::Leave) };
-    html! {
-        <>
-            if let Some(comment) = &view.comment {
-                <p class="question-comment">{ rich(comment) }</p>
-            }
-            if !why.is_empty() {
-                <h3>{ ui.say(Word::Why) }</h3>
-                { chain(ui, why) }
-            }
-            <p class="note question-core">{ rich(&view.core) }</p>
             if let Some(change) = &view.twin {
                 <button type="button" class="button question-twin" onclick={ui.act(Act::Compare(Some(change.clone())))}>
                     { icon("compare") }<span>{ rich(&see_beside(ui.lang, change)) }</span>
                 </button>
             }
-            if let Some(view) = &view.trials {
-                { trials(ui, view) }
-            }
-            <div class="question-next">
-                <button type="button" class="button" aria-label={again} title={again} onclick={ui.act(Act::Questions(Questions::Again))}>
-                    { icon("again") }
-                </button>
-                <button type="button" class="button is-primary" onclick={ui.act(Act::Questions(act))}><span>{ ui.say(next) }</span></button>
-            </div>
-            if view.has_next {
-                <div class="question-leave">
-                    <button type="button" class="link-button" onclick={ui.act(Act::Questions(Questions::Leave))}>{ ui.say(Word::BackToMyRun) }</button>
-                </div>
+            if !why.is_empty() {
+                <details class="question-trace">
+                    <summary>{ ui.say(Word::StepByStep) }</summary>
+                    <ol class="chain" aria-label={ui.say(Word::StepByStep)}>{ for why.iter().enumerate().map(|line| row(ui, line)) }</ol>
+                </details>
             }
         </>
     }

@@ -4,7 +4,8 @@ use super::faults::process;
 use super::pieces::{number, select};
 use crate::app::act::Selected;
 use crate::app::panels::facts::{self, FactRow};
-use crate::app::ui::{Ui, explained, label, pair, rich};
+use crate::app::stage::why::statement;
+use crate::app::ui::{Ui, explained, label, pair};
 use kafka_playground::kafka::fact::Kind;
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::control::{ControlView, ReaderView, SessionView, control, fenced_next};
@@ -73,7 +74,7 @@ pub(super) fn panel(ui: &Ui, panel: &ControllerPanel) -> Html {
             }
             if !panel.decisions.is_empty() {
                 <h3>{ ui.say(Word::LastDecisions) }</h3>
-                <ol class="decisions" aria-label={ui.say(Word::LastDecisions)}>{ for panel.decisions.iter().map(|row| decision(row)) }</ol>
+                <ol class="decisions" aria-label={ui.say(Word::LastDecisions)}>{ for panel.decisions.iter().map(|row| decision(ui, row)) }</ol>
             }
             { compared(ui) }
             <h3>{ ui.say(Word::WhatCanHappen) }</h3>
@@ -213,11 +214,11 @@ fn session(ui: &Ui, session: &SessionView, timeout: Micros) -> Html {
     }
 }
 
-fn decision(row: &FactRow) -> Html {
+fn decision(ui: &Ui, row: &FactRow) -> Html {
     html! {
         <li>
             <time>{ &*row.clock }</time>
-            <span><b>{ &*row.who }</b>{ " " }{ rich(&row.said) }</span>
+            <span>{ statement(ui, &row.who, &row.said) }</span>
         </li>
     }
 }
