@@ -658,7 +658,7 @@ fn a_write_that_waits_says_for_what() -> Outcome {
     browser.wait_for("return /refuses writes with acks=all.*min.insync.replicas is 2/.test(one('region', 'Selected')?.textContent)")?;
     let chain = browser.js(CHAIN)?;
     let lines: Vec<&str> = chain.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-    for part in ["You kill 2", "You kill 3", "You send key apple with acks=all"] {
+    for part in ["You kill 2", "You kill 3", "You send a record with key apple and acks=all"] {
         ensure(lines.contains(&part), || format!("{part:?} is missing in {lines:#?}"))?;
     }
     Ok(())
@@ -694,7 +694,7 @@ fn a_lost_record_is_told_and_explained() -> Outcome {
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('Lost after acknowledgement')")?;
     let chain = browser.js(CHAIN)?;
     let lines: Vec<&str> = chain.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-    for part in ["You cut 1 2", "You cut 2 3", "You send key apple with acks=1", "You kill 2"] {
+    for part in ["You cut 1 2", "You cut 2 3", "You send a record with key apple and acks=1", "You kill 2"] {
         ensure(lines.contains(&part), || format!("{part:?} is missing in {lines:#?}"))?;
     }
     ensure(lines.last().is_some_and(|last| last.contains("elects broker-3 to lead orders-1")), || {

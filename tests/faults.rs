@@ -178,7 +178,7 @@ fn messages_in_hand_can_be_lost_and_delayed() {
         }
     }
     let refused = run(&format!("{SCENE}lose request p1 1")).stopped.expect("nothing is on its way").1.to_string();
-    assert!(refused.contains("No request of \"p1\" is on its way to broker-1."), "{refused}");
+    assert!(refused.contains("No request from \"p1\" is on its way to broker-1."), "{refused}");
 }
 
 // Why: the page offers these for the message that somebody has selected, among others like it.

@@ -198,19 +198,19 @@ fn errors_say_where_and_suggest_what_was_meant() {
             "topic t partition=3",
             "column 9: Found \"partition=3\", expected an option (\"partitions, replication, replicas, leader, isr, elr, lastKnownElr, adding, removing\") or a topic configuration, as \"name=value\". Did you mean \"partitions=3\"?",
         ),
-        ("wait 12", "column 6: Found \"12\", expected a time with its unit, as \"250ms\"."),
-        ("wait", "column 5: Found the end of the line, expected a time with its unit, as \"250ms\"."),
+        ("wait 12", "column 6: Found \"12\", expected a duration with its unit, such as \"250ms\"."),
+        ("wait", "column 5: Found the end of the line, expected a duration with its unit, such as \"250ms\"."),
         ("wait 1s 2s", "column 9: Found \"2s\", expected the end of the line."),
         (
             "describe tpoic t",
             "column 10: Found \"tpoic\", expected one of \"topic, log, group, brokers, quorum, records\". Did you mean \"topic\"?",
         ),
-        ("describe log orders", "column 14: Found \"orders\", expected a partition, as \"orders-0\"."),
-        ("produce p1 t value=\"open", "column 14: Found \"value=\\\"open\", expected a whole JSON string."),
-        ("produce p1 t key=a key=b", "column 20: Found \"key=b\", expected a name not given yet."),
+        ("describe log orders", "column 14: Found \"orders\", expected a partition, such as \"orders-0\"."),
+        ("produce p1 t value=\"open", "column 14: Found \"value=\\\"open\", expected a complete JSON string."),
+        ("produce p1 t key=a key=b", "column 20: Found \"key=b\", expected a name not used yet."),
         ("topic t replicas=1,2 partitions=1", "column 22: Found \"partitions=1\", expected an option that goes with \"replicas\"."),
-        ("kill -1", "column 6: Found \"-1\", expected a node or client, as \"broker-1\"."),
-        ("producer broker-1", "column 10: Found \"broker-1\", expected a client's name, as \"p1\"."),
+        ("kill -1", "column 6: Found \"-1\", expected a node or client, such as \"broker-1\"."),
+        ("producer broker-1", "column 10: Found \"broker-1\", expected a client name, such as \"p1\"."),
         ("consumer c1 group=g", "column 20: Found the end of the line, expected the option \"topics\"."),
         (
             "on Prodcue orders kill 1",
@@ -218,7 +218,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
         ),
         (
             "on Produce orders nht=2 kill 1",
-            "column 19: Found \"nht=2\", expected an option (\"from, to, nth, times\"), or what happens then, such as \"kill broker-1\". Did you mean \"nth=2\"?",
+            "column 19: Found \"nht=2\", expected an option (\"from, to, nth, times\"), or the command to run then, such as \"kill broker-1\". Did you mean \"nth=2\"?",
         ),
         (
             "on FindCoordinator error COORDINATOR_NOT_AVAILABE",
@@ -226,13 +226,13 @@ fn errors_say_where_and_suggest_what_was_meant() {
         ),
         // An event has no answer that could have an error, and no request that could get lost.
         ("on LeaderElected orders-0 error UNKNOWN_SERVER_ERROR", "column 27: Found \"error\", expected a command."),
-        ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node or client, as \"broker-1\"."),
+        ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node or client, such as \"broker-1\"."),
         (
             "on Produce describe brokers",
-            "column 12: Found \"describe\", expected a command that can be given later, such as \"start broker-1\".",
+            "column 12: Found \"describe\", expected a command that can be scheduled, such as \"start broker-1\".",
         ),
         ("cluster brokers=0", "column 9: Found \"brokers=0\", expected a whole number from 1 to 100."),
-        ("slow 1 2 latency=1ms loss=3/2", "column 22: Found \"loss=3/2\", expected a fraction of 1, as \"1/10\"."),
+        ("slow 1 2 latency=1ms loss=3/2", "column 22: Found \"loss=3/2\", expected a fraction up to 1, such as \"1/10\"."),
         (
             "cluster brokers=3 profile=3.9-z",
             "column 19: Found \"profile=3.9-z\", expected one of \"4.4, 4.1, 4.0, 3.9-kraft, 3.9-zk, 3.4-kraft, 2.3-zk\". Did you mean \"profile=3.9-zk\"?",

@@ -221,8 +221,8 @@ fn a_broker_that_led_nothing_may_have_shut_down_in_order() {
     // Why: a controller grants such a shutdown at once, so its log shows what it shows of a death. Nobody must look for a crash that never was.
     let incident = dump(&[(0, &elected(3001)), (1, &registers(1, 'Q')), (60, &fenced(1, 'Q', 1)), (90, &registers(1, 'g'))]);
     let said = told(&incident.expect("a log"));
-    assert!(said.contains("it had died, or it shut down in order."), "{said}");
-    assert!(!said.contains("was gone before") && !said.contains("heartbeats"), "{said}");
+    assert!(said.contains("it had crashed or shut down cleanly."), "{said}");
+    assert!(!said.contains("actually failed earlier") && !said.contains("heartbeats"), "{said}");
     // One that led a partition would have asked for a controlled shutdown first.
     let incident = dump(&[
         (0, &registers(1, 'Q')),
@@ -234,7 +234,7 @@ fn a_broker_that_led_nothing_may_have_shut_down_in_order() {
         (90, &registers(1, 'w')),
     ]);
     let said = told(&incident.expect("a log"));
-    assert!(said.contains("so it had died, or somebody restarted it.") && said.contains("was gone before"), "{said}");
+    assert!(said.contains("so it had crashed or been restarted.") && said.contains("actually failed earlier"), "{said}");
 }
 
 #[test]
@@ -242,13 +242,13 @@ fn silence_means_something_only_of_a_controller_that_writes_while_idle() {
     // Why: below metadata version 3.3-IV1, an idle cluster writes nothing for hours, and its controller is there all the time.
     let idle = dump(&[(0, &elected(1)), (1, &registers(1, 'Q')), (3600, &elected(2))]).expect("a log");
     let said = told(&idle);
-    assert!(said.contains("took over from") && !said.contains("Nobody decided"), "{said}");
+    assert!(said.contains("took over from") && !said.contains("No controller made a decision"), "{said}");
     let no_op = r#"payload: {"type":"NO_OP_RECORD","version":0,"data":{}}"#;
     let silent = dump(&[(0, &elected(1)), (0, &registers(1, 'Q')), (1, no_op), (2, no_op), (32, &elected(2))]).expect("a log");
-    assert!(told(&silent).contains("Nobody decided anything for 30 s."), "{}", told(&silent));
+    assert!(told(&silent).contains("No controller made a decision for 30 s."), "{}", told(&silent));
     // It writes every minute, so half a minute tells nothing.
     let seldom = dump(&[(0, &elected(1)), (0, &registers(1, 'Q')), (1, no_op), (61, no_op), (91, &elected(2))]).expect("a log");
-    assert!(!told(&seldom).contains("Nobody decided"), "{}", told(&seldom));
+    assert!(!told(&seldom).contains("No controller made a decision"), "{}", told(&seldom));
 }
 
 #[test]
@@ -287,7 +287,7 @@ fn a_rack_that_failed_and_a_topic_that_bears_no_failure_are_named() {
     ]);
     let said = told(&incident.expect("a log"));
     assert!(said.contains("All of rack **b** was away at once: **broker-2 and broker-4**."), "{said}");
-    assert!(said.contains("as high as the number of replicas: `t`."), "{said}");
+    assert!(said.contains("equals the number of replicas: `t`."), "{said}");
 }
 
 #[test]

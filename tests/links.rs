@@ -156,17 +156,17 @@ fn every_link_ever_made_opens() {
 fn a_broken_link_says_where() {
     let link = link::link(&clicked(20), "", "");
     let error = |link: &str| link::open(link).expect_err("it is broken").to_string();
-    assert_eq!(error("7.5.abc"), "It is of version \"7\", and this page knows version \"1\".");
+    assert_eq!(error("7.5.abc"), "It has version \"7\", but this page reads version \"1\".");
     assert_eq!(link::read(&format!("{link}).")), link::read(&link));
     assert_eq!(error(&format!("{}!{}", &link[..50], &link[51..])), "It is damaged at character 51.");
-    assert_eq!(error(&link[..8]), "It breaks off at character 8, in the set-up.");
+    assert_eq!(error(&link[..8]), "It is cut off at character 8, in the setup.");
     let cut = error(&link[..link.len() - 30]);
-    assert!(cut.starts_with(&format!("It breaks off at character {}, in act 1", link.len() - 30)), "{cut}");
+    assert!(cut.starts_with(&format!("It is cut off at character {}, in command 1", link.len() - 30)), "{cut}");
     assert_eq!(error("1.x.abc"), "It is damaged at character 3.");
     assert_eq!(error("1.5~*.abc"), "It is damaged at character 5.");
     let changed = Vec::from_iter(link.rsplitn(2, '.'));
     let changed = format!("{}.AAAA{}", changed[1], &changed[0][4..]);
-    assert_eq!(error(&changed), "It was changed after it was made.");
+    assert_eq!(error(&changed), "It was changed after it was created.");
 }
 
 // Repeated lines take hardly any room in a link. It may fail, but must not block the page or fill its memory.

@@ -85,7 +85,7 @@ fn a_missing_ack_leads_to_the_broker_that_was_killed() {
     let lab = &player.lab;
     let told: Vec<String> =
         why(lab, &Question::Ack(checkout)).iter().map(|moment| text::moment(Lang::En, lab.world(), moment).said.text()).collect();
-    for reason in ["kill 1", "loses its connection before Produce to orders-0 is answered: its log says NETWORK_EXCEPTION"] {
+    for reason in ["kill 1", "loses its connection before Produce to orders-0 is answered: its own log shows NETWORK_EXCEPTION"] {
         assert!(told.iter().any(|said| said.contains(reason)), "{reason} in {told:#?}");
     }
     // The kill has been told of already.

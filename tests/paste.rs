@@ -262,7 +262,7 @@ fn partitions_in_trouble_are_enough() {
     let described = outcome.answers.last().expect("an answer");
     assert_eq!(described.len(), 4, "{text}");
     assert!(described[3].contains("leader=2 ") && described[3].contains("replicas=2,3,1 isr=1,2"), "{described:?}");
-    assert!(remarks(&paste).iter().any(|remark| remark.starts_with("t: 3 partitions without a line that is understood")));
+    assert!(remarks(&paste).iter().any(|remark| remark.starts_with("t: 3 partitions without a readable line")));
 }
 
 #[test]
@@ -285,7 +285,7 @@ fn a_quorum_is_understood_as_the_documentation_prints_it() {
 fn remarks_say_what_the_pasted_lines_say() {
     // Why: "is in no ISR" beside a line that says `Isr: 0` makes people doubt all the rest.
     let stopped = whole("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
-    assert_eq!(remarks(&stopped), ["No leader has broker-0 in its ISR: here it is stopped"]);
+    assert_eq!(remarks(&stopped), ["No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
 #[test]
@@ -327,7 +327,7 @@ fn a_replica_stays_out_of_the_isr_until_its_broker_restarts() {
 fn brokers_with_high_ids_are_numbered_anew() {
     // Why: many operators number their brokers by site or rack, far beyond 3000.
     let paste = whole("Topic: t Partition: 0 Leader: 5002 Replicas: 5002,3003,4001 Isr: 5002,4001\n");
-    assert!(remarks(&paste).contains(&"Ids end at 3000 here, so brokers 3003,4001,5002 are numbered anew from 1".into()));
+    assert!(remarks(&paste).contains(&"Broker ids only go up to 3000 here, so brokers 3003,4001,5002 are renumbered from 1".into()));
     let outcome = runner::run(&(paste.scenario().expect("a cluster") + "describe topic t\n"));
     let answer = outcome.answers.last().expect("an answer").join("\n");
     assert!(answer.contains("t-0 leader=3 ") && answer.contains("replicas=3,1,2 isr=2,3"), "{answer}");

@@ -70,9 +70,9 @@ fn a_command_may_have_an_instant() {
     assert_eq!((whens, when(script.end).as_str()), (lines(&["", "@9.427123+2", "@9.5"]), "@12"));
     assert_eq!(script.print(&script.expected()), text);
     for (text, line, message) in [
-        ("@9. kill 1", 1, "column 1: Found \"@9.\", expected an instant, as \"@9.5\" or \"@9.427123+2\"."),
-        ("@9.1234567", 1, "column 1: Found \"@9.1234567\", expected an instant, as \"@9.5\" or \"@9.427123+2\"."),
-        ("@9\n heal\n @8.5 heal", 3, "column 2: Found \"@8.5\", expected an instant from \"@9\" on."),
+        ("@9. kill 1", 1, "column 1: Found \"@9.\", expected a time, such as \"@9.5\" or \"@9.427123+2\"."),
+        ("@9.1234567", 1, "column 1: Found \"@9.1234567\", expected a time, such as \"@9.5\" or \"@9.427123+2\"."),
+        ("@9\n heal\n @8.5 heal", 3, "column 2: Found \"@8.5\", expected a time no earlier than \"@9\"."),
         ("@9 kil 1", 1, "column 4: Found \"kil\", expected a command. Did you mean \"kill\"?"),
     ] {
         let (at, error) = Script::parse(text).expect_err(text);
@@ -86,7 +86,7 @@ fn a_run_without_an_end_is_stopped() {
     let outcome = run_within(10_000, "cluster brokers=1\nwait 1s\nwait 999999999s\n");
     assert_eq!(outcome.answers.len(), 2);
     let (line, why) = outcome.stopped.expect("an end");
-    assert_eq!((line, why.to_string().as_str()), (3, "It did not end within 10000 steps of the simulation."));
+    assert_eq!((line, why.to_string().as_str()), (3, "It did not finish within 10000 simulation steps."));
 }
 
 #[test]

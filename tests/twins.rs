@@ -342,8 +342,8 @@ fn what_cannot_be_compared_is_refused_with_its_reason() {
     // Why: a comparison of two things that have nothing to do with each other would look like an answer.
     let lab = lived(LOST);
     let error = |line: &str| Change::parse(line, lab.commands()).expect_err(line).to_string();
-    assert!(error("akcs=all").contains("expected a setting that this run has"), "{}", error("akcs=all"));
-    assert!(error("without kill 2").contains("expected a command that this run has had"), "{}", error("without kill 2"));
+    assert!(error("akcs=all").contains("expected a setting of this run"), "{}", error("akcs=all"));
+    assert!(error("without kill 2").contains("expected a command of this run"), "{}", error("without kill 2"));
     assert!(error("acks=9").contains("one of"), "{}", error("acks=9"));
     assert!(error("profile=9").contains("one of"), "{}", error("profile=9"));
     let refused = Twin::whole(&lab, Change::setting("acks=9")).expect("a producer").stopped;

@@ -27,7 +27,7 @@ const LOST: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 
 const LOST_BY: [&str; 8] = [
     "You cut 1 2",
     "You cut 1 3",
-    "You send key lime with acks=1",
+    "You send a record with key lime and acks=1",
     "broker-1 appends orders-0@1 in epoch 0; log end 1 → 2",
     "p1 gets the ack for orders-0@1, 11 ms after send(): acks=1 does not wait for followers",
     "You kill 1",
@@ -88,7 +88,7 @@ fn a_harmless_fail_over_says_that_the_copy_came_first() {
     assert_eq!(
         chain(&Player::open(&run).expect("the scenario"), &Question::Partition(partition)),
         [
-            "You send key fig with acks=all",
+            "You send a record with key fig and acks=all",
             "broker-1 appends orders-0@0 in epoch 0; log end 0 → 1",
             "broker-2 copies orders-0@0",
             "You kill 1",
@@ -485,7 +485,7 @@ fn a_fenced_producer_is_told_who_took_its_place() {
     let player = Player::open(text).expect("the scenario");
     let a = player.lab.world().client("a").expect("a");
     let told = chain(&player, &Question::Send(RecordId { producer: a.0, number: 1 }));
-    for line in ["You producer b transactional.id=x", "b is producer 0, epoch 2: writes with an older epoch are refused from now on"] {
+    for line in ["You producer b transactional.id=x", "b gets producer id 0, epoch 2: writes with an older epoch are refused from now on"] {
         assert!(told.iter().any(|told| told == line), "{line} is missing in {told:#?}");
     }
 }
@@ -571,7 +571,7 @@ fn an_empty_disk_that_is_elected_is_explained() {
                 kill 3\nwait 12s\nlose-disk 1\nwait 12s\nstart 1\nwait 12s\nstart 3\nwait 15s\n";
     let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 0 });
     let told = chain(&Player::open(text).expect("the scenario"), &record);
-    let reason = "With ISR and ELR empty, only the last leader may lead. What broker-3 has in its log doesn't count";
+    let reason = "With ISR and ELR empty, only the last leader may lead. The controller can't see what is in the log of broker-3";
     assert!(told.iter().any(|line| line.contains(reason)), "{told:#?}");
     assert!(told.iter().any(|line| line == "You lose-disk 1"), "{told:#?}");
 }
@@ -624,7 +624,7 @@ fn a_wrong_value_is_told_as_what_it_is() {
     let lab = run("cluster brokers=1\ntopic t\nconfig message.max.bytes=abc\nconfig t min.insync.replica=3", |_| {});
     let refused = lab.all_facts().iter().filter(|entry| matches!(entry.fact, Fact::AdminRefused { .. }));
     let told: Vec<String> = refused.map(|entry| text::tell(Lang::En, &entry.fact, "", entry.at, &|_| String::new()).said.text()).collect();
-    assert!(told[0].ends_with("Found message.max.bytes=abc, expected a whole number of 32 bits."), "{told:?}");
+    assert!(told[0].ends_with("Found message.max.bytes=abc, expected a 32-bit integer."), "{told:?}");
     assert!(told[1].ends_with("The nearest known name is min.insync.replicas."), "{told:?}");
     let command = Command::parse("consumer c1 topics=t group=g max.poll.interval.ms=10s").expect("reads");
     let error = command.config_error().map(|error| error.to_string());

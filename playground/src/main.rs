@@ -37,7 +37,7 @@ Example: printf 'cluster brokers=3\\ntopic orders partitions=2 replication=3\\nd
 enum Command {
     Run(run::Run),
     Serve(serve::Serve),
-    /// Report what hurt in a real cluster, worst first, from its metadata log
+    /// Report what went wrong in a real cluster, worst first, from its metadata log
     Incident(incident::Options),
     Report(report::Options),
     Compare(compare::Compare),

@@ -18,8 +18,8 @@ pub enum Effect {
 pub fn config_effect(lang: Lang, effect: Effect) -> String {
     match effect {
         Effect::Live => lang.pick("takes effect at once", "바로 적용").to_owned(),
-        Effect::Restarts(id) => say(lang, "restarts %0, no other broker", "%0만 재시작", &[Arg::Broker(id)]).text(),
+        Effect::Restarts(id) => say(lang, "restarts only %0", "%0만 재시작", &[Arg::Broker(id)]).text(),
         Effect::RestartsAll => lang.pick("restarts all brokers, one by one", "모든 브로커를 한 대씩 재시작").to_owned(),
-        Effect::Reopens => lang.pick("closes the client and opens it again", "클라이언트를 닫고 새 설정으로 다시 시작").to_owned(),
+        Effect::Reopens => lang.pick("restarts the client", "클라이언트를 닫고 새 설정으로 다시 시작").to_owned(),
     }
 }

@@ -18,7 +18,7 @@ pub fn line_error(lang: Lang, error: &LineError) -> Rich {
         LineError::Refused(refusal) => refused(lang, refusal),
         LineError::NoAnswer { steps } => {
             let steps = [Arg::Text(steps)];
-            say(lang, "It did not end within %0 step|s of the simulation.", "시뮬레이션 %0단계 안에 끝나지 않았습니다.", &steps)
+            say(lang, "It did not finish within %0 simulation step|s.", "시뮬레이션 %0단계 안에 끝나지 않았습니다.", &steps)
         }
     }
 }
@@ -28,17 +28,22 @@ pub fn link_error(lang: Lang, error: &LinkError) -> Rich {
     match error {
         LinkError::Version { found } => {
             let found = [Arg::Code(found)];
-            say(lang, "It is of version %0, and this page knows version `1`.", "버전이 %0인데, 이 페이지가 여는 버전은 `1`입니다.", &found)
+            say(
+                lang,
+                "It has version %0, but this page reads version `1`.",
+                "링크의 버전은 %0인데, 이 페이지는 버전 `1`만 열 수 있습니다.",
+                &found,
+            )
         }
         LinkError::Damaged { at } => say(lang, "It is damaged at character %0.", "%0번째 글자가 손상되었습니다.", &[Arg::Text(at)]),
         LinkError::CutShort { at, act: 0 } => {
-            say(lang, "It breaks off at character %0, in the set-up.", "초기 구성 도중인 %0번째 글자에서 끊겼습니다.", &[Arg::Text(at)])
+            say(lang, "It is cut off at character %0, in the setup.", "초기 구성 도중인 %0번째 글자에서 끊겼습니다.", &[Arg::Text(at)])
         }
         LinkError::CutShort { at, act } => {
             let args = [Arg::Text(at), Arg::Text(act)];
-            say(lang, "It breaks off at character %0, in act %1.", "%1번째 조작 도중인 %0번째 글자에서 끊겼습니다.", &args)
+            say(lang, "It is cut off at character %0, in command %1.", "%1번째 명령 도중인 %0번째 글자에서 끊겼습니다.", &args)
         }
-        LinkError::Changed => say(lang, "It was changed after it was made.", "만든 뒤에 내용이 바뀌었습니다.", &[]),
+        LinkError::Changed => say(lang, "It was changed after it was created.", "만든 뒤에 내용이 바뀌었습니다.", &[]),
         LinkError::TooLong => say(lang, "It holds more than a megabyte of text.", "1MB가 넘는 텍스트가 들어 있습니다.", &[]),
         LinkError::Line(line, error) => {
             say(lang, "Line %0 of its scenario: ", "시나리오 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, error))
@@ -64,13 +69,16 @@ fn expected(lang: Lang, expected: &Expected) -> Rich {
     let (en, ko) = match expected {
         Expected::Command => ("a command", "명령"),
         Expected::Delayed => {
-            ("a command that can be given later, such as `start broker-1`", "나중에 실행할 수 있는 명령(예: `start broker-1`)")
+            ("a command that can be scheduled, such as `start broker-1`", "나중에 실행할 수 있는 명령(예: `start broker-1`)")
         }
         Expected::Occurrence => {
             ("a request such as `Produce`, or an event such as `LeaderElected`", "`Produce` 같은 요청이나 `LeaderElected` 같은 이벤트")
         }
         Expected::Then(options) => {
-            let (en, ko) = ("an option (%0), or what happens then, such as `kill broker-1`", "%0 옵션이나 그때 할 일(예: `kill broker-1`)");
+            let (en, ko) = (
+                "an option (%0), or the command to run then, such as `kill broker-1`",
+                "%0 옵션이나 그때 실행할 명령(예: `kill broker-1`)",
+            );
             return say(lang, en, ko, &[Arg::Code(&list(*options))]);
         }
         Expected::OneOf(words) => return say(lang, "one of %0", "%0 중 하나", &[Arg::Code(&list(words))]),
@@ -85,47 +93,47 @@ fn expected(lang: Lang, expected: &Expected) -> Rich {
             };
         }
         Expected::Given(option) => return say(lang, "the option %0", "%0 옵션", &[Arg::Code(option)]),
-        Expected::Once => ("a name not given yet", "아직 쓰지 않은 이름"),
+        Expected::Once => ("a name not used yet", "아직 쓰지 않은 이름"),
         Expected::Without(option) => {
             return say(lang, "an option that goes with %0", "%0|과 함께 쓸 수 있는 옵션", &[Arg::Code(option)]);
         }
-        Expected::Topic => ("a topic's name", "토픽 이름"),
-        Expected::Group => ("a group's name", "그룹 이름"),
-        Expected::Directory => ("a log directory's name", "로그 디렉터리 이름"),
+        Expected::Topic => ("a topic name", "토픽 이름"),
+        Expected::Group => ("a group name", "그룹 이름"),
+        Expected::Directory => ("the name of a log directory", "로그 디렉터리 이름"),
         Expected::Request => ("a request as a server recorded it", "서버가 기록한 요청"),
         Expected::World => ("a stored cluster", "저장된 클러스터"),
-        Expected::OfThisRun => ("a command that this run has had, as it reads there", "이 실행에서 이미 준 명령"),
+        Expected::OfThisRun => ("a command of this run, written exactly as it is there", "이 실행에 들어 있는 명령"),
         Expected::Change => (
-            "a setting that this run has, as `acks=all`, or `without` and a command of it",
+            "a setting of this run, such as `acks=all`, or `without` and one of its commands",
             "이 실행에 있는 설정(예: `acks=all`)이나, `without` 뒤에 이 실행의 명령",
         ),
-        Expected::Partition => ("a partition, as `orders-0`", "`orders-0` 같은 파티션"),
-        Expected::Record => ("a partition and an offset, as `orders-0@3`", "`orders-0@3`처럼 파티션과 오프셋"),
-        Expected::Kept => ("a partition and how many records it keeps, as `orders-0:3`", "`orders-0:3`처럼 파티션과 남길 레코드 수"),
+        Expected::Partition => ("a partition, such as `orders-0`", "`orders-0` 같은 파티션"),
+        Expected::Record => ("a partition and an offset, such as `orders-0@3`", "`orders-0@3`처럼 파티션과 오프셋"),
+        Expected::Kept => ("a partition and how many records it keeps, such as `orders-0:3`", "`orders-0:3`처럼 파티션과 남길 레코드 수"),
         Expected::Broker => ("a broker id from 0 to 3000", "0부터 3000까지의 브로커 번호"),
-        Expected::Brokers => ("broker ids, as `1,2,3`", "`1,2,3` 같은 브로커 번호"),
+        Expected::Brokers => ("broker ids, such as `1,2,3`", "`1,2,3` 같은 브로커 번호"),
         Expected::Ids(count) => {
             let count = [Arg::Text(count)];
             return say(lang, "%0 different broker ids from 0 to 3000", "0부터 3000까지 서로 다른 브로커 번호 %0개", &count);
         }
         Expected::ForEach(count) => {
             let (en, ko) = (
-                "ids of replicas for each of %0 partition|s, with `/` between, and leaders that are in sync",
-                "파티션 %0개 각각의 복제본 id(`/`로 구분). 리더는 ISR에 있어야 함",
+                "replica ids for each of %0 partition|s, separated by `/`, and leaders that are in sync",
+                "파티션 %0개 각각의 복제본 id(`/`로 구분)와 ISR에 속한 리더",
             );
             return say(lang, en, ko, &[Arg::Text(count)]);
         }
-        Expected::Node => ("a node or client, as `broker-1`", "`broker-1` 같은 노드나 클라이언트 이름"),
-        Expected::Client => ("a client's name, as `p1`", "`p1` 같은 클라이언트 이름"),
+        Expected::Node => ("a node or client, such as `broker-1`", "`broker-1` 같은 노드나 클라이언트 이름"),
+        Expected::Client => ("a client name, such as `p1`", "`p1` 같은 클라이언트 이름"),
         Expected::Number(low, high) => {
             return say(lang, "a whole number from %0 to %1", "%0부터 %1까지의 정수", &[Arg::Text(low), Arg::Text(high)]);
         }
-        Expected::Duration => ("a time with its unit, as `250ms`", "`250ms`처럼 단위가 붙은 시간"),
-        Expected::Rate => ("a rate, as `5/s`", "`5/s` 같은 속도"),
-        Expected::Fraction => ("a fraction of 1, as `1/10`", "`1/10` 같은 1 이하의 분수"),
-        Expected::Instant => ("an instant, as `@9.5` or `@9.427123+2`", "`@9.5`나 `@9.427123+2` 같은 시각"),
-        Expected::Since(when) => return say(lang, "an instant from %0 on", "%0 이후의 시각", &[Arg::Code(when)]),
-        Expected::StringEnd => ("a whole JSON string", "온전한 JSON 문자열"),
+        Expected::Duration => ("a duration with its unit, such as `250ms`", "`250ms`처럼 단위가 붙은 시간"),
+        Expected::Rate => ("a rate, such as `5/s`", "`5/s` 같은 속도"),
+        Expected::Fraction => ("a fraction up to 1, such as `1/10`", "`1/10` 같은 1 이하의 분수"),
+        Expected::Instant => ("a time, such as `@9.5` or `@9.427123+2`", "`@9.5`나 `@9.427123+2` 같은 시각"),
+        Expected::Since(when) => return say(lang, "a time no earlier than %0", "%0 이후의 시각", &[Arg::Code(when)]),
+        Expected::StringEnd => ("a complete JSON string", "온전한 JSON 문자열"),
         Expected::End => ("the end of the line", "줄바꿈"),
     };
     say(lang, en, ko, &[])
@@ -144,24 +152,27 @@ fn scope_name(lang: Lang, scope: Scope) -> &'static str {
 
 fn refused(lang: Lang, refusal: &Refusal) -> Rich {
     match refusal {
-        Refusal::ClusterFirst => {
-            say(lang, "The first command, and only the first, is `cluster`.", "`cluster`는 첫 명령으로 한 번만 쓸 수 있습니다.", &[])
-        }
+        Refusal::ClusterFirst => say(
+            lang,
+            "`cluster` must be the first command, and can be used only once.",
+            "`cluster`는 첫 명령으로 한 번만 쓸 수 있습니다.",
+            &[],
+        ),
         Refusal::Unknown { found, .. } => {
             say(lang, "There is no node or client %0.", "이름이 %0인 노드나 클라이언트가 없습니다.", &[Arg::Code(found)])
         }
-        Refusal::Taken { found } => say(lang, "The name %0 is in use.", "%0|은 이미 쓰고 있는 이름입니다.", &[Arg::Code(found)]),
+        Refusal::Taken { found } => say(lang, "The name %0 is already in use.", "%0|은 이미 쓰고 있는 이름입니다.", &[Arg::Code(found)]),
         Refusal::Unexpected { found, expected } => unmet(lang, found, expected),
         Refusal::Config(error) => invalid(lang, error),
         Refusal::World(Unreadable::Damaged) => say(
             lang,
-            "The stored cluster is damaged: not all of its text is as it was.",
+            "The stored cluster is damaged: its text has changed since it was saved.",
             "저장된 클러스터가 손상되었습니다. 텍스트가 저장할 때와 다릅니다.",
             &[],
         ),
         Refusal::World(Unreadable::Version) => say(
             lang,
-            "Another version of this program has stored this cluster. Open it with that one.",
+            "This cluster was stored by another version of this program. Open it with that version.",
             "이 프로그램의 다른 버전이 저장한 클러스터입니다. 그 버전으로 여세요.",
             &[],
         ),
@@ -172,13 +183,15 @@ fn unmet(lang: Lang, found: &str, expected: &Requirement) -> Rich {
     let found = Arg::Code(&found);
     let (en, ko) = match expected {
         Requirement::Running => ("%0 is not running.", "%0|은 실행 중이 아닙니다."),
-        Requirement::Stopped => ("%0 is running already.", "%0|은 이미 실행 중입니다."),
+        Requirement::Stopped => ("%0 is already running.", "%0|은 이미 실행 중입니다."),
         Requirement::Unpaused => ("%0 is paused.", "%0|은 일시 정지 중입니다."),
         Requirement::Paused => ("%0 is not paused.", "%0|은 일시 정지 중이 아닙니다."),
         Requirement::Producer => ("%0 is not a running producer.", "%0|은 실행 중인 프로듀서가 아닙니다."),
         Requirement::Consumer => ("%0 is not a consumer.", "%0|은 컨슈머가 아닙니다."),
         Requirement::Broker => ("%0 is not a broker.", "%0|은 브로커가 아닙니다."),
-        Requirement::BrokerId => ("%0 is not a broker id: these go from 0 to 3000.", "%0|은 0부터 3000까지인 브로커 번호가 아닙니다."),
+        Requirement::BrokerId => {
+            ("%0 is not a broker id: ids go from 0 to 3000.", "%0|은 브로커 번호가 아닙니다. 번호는 0부터 3000까지입니다.")
+        }
         Requirement::Disk => {
             ("%0 has no disk: it is neither a broker nor a controller.", "%0|은 브로커도 컨트롤러도 아니어서 디스크가 없습니다.")
         }
@@ -187,14 +200,19 @@ fn unmet(lang: Lang, found: &str, expected: &Requirement) -> Rich {
             return say(lang, "%1 has no replica of %0.", "%1에는 %0의 복제본이 없습니다.", &[found, Arg::Name(node)]);
         }
         Requirement::Follower(node) => {
-            return say(lang, "%1 does not follow %0.", "%1|은 %0의 팔로워가 아닙니다.", &[found, Arg::Name(node)]);
+            return say(lang, "%1 is not a follower of %0.", "%1|은 %0의 팔로워가 아닙니다.", &[found, Arg::Name(node)]);
         }
         Requirement::Request(server) => {
-            let (en, ko) = ("No request of %0 is on its way to %1.", "%0|이 %1에 보낸 요청 중 아직 도착하지 않은 것이 없습니다.");
+            let (en, ko) = ("No request from %0 is on its way to %1.", "%0에서 %1|로 가고 있는 요청이 없습니다.");
             return say(lang, en, ko, &[found, Arg::Name(server)]);
         }
         Requirement::Response(server) => {
-            return say(lang, "%0 waits for no response of %1.", "%0|이 %1에서 기다리는 응답이 없습니다.", &[found, Arg::Name(server)]);
+            return say(
+                lang,
+                "%0 is not waiting for a response from %1.",
+                "%0|은 %1의 응답을 기다리고 있지 않습니다.",
+                &[found, Arg::Name(server)],
+            );
         }
         Requirement::Directory(online) => {
             let args = [found, Arg::Code(&online.join(","))];
@@ -212,18 +230,18 @@ pub(super) fn invalid(lang: Lang, error: &ConfigError) -> Rich {
 /// What Kafka expects of a configuration.
 pub(super) fn valid(lang: Lang, error: &ConfigError) -> Rich {
     let (en, ko) = match &error.expected {
-        // Who writes `10s` has to hear of the unit.
+        // A user who writes `10s` needs to be told the unit.
         Expectation::Type(ConfigType::Int | ConfigType::Long) if error.name.ends_with(".ms") => {
             ("a whole number of milliseconds", "밀리초 단위의 정수")
         }
         Expectation::Name { scope, .. } => return say(lang, "a %0 configuration", "%0 설정", &[Arg::Text(&scope_name(lang, *scope))]),
         Expectation::Type(ConfigType::Boolean) => ("`true` or `false`", "`true`나 `false` 값"),
-        Expectation::Type(ConfigType::Int) => ("a whole number of 32 bits", "32비트 정수"),
-        Expectation::Type(ConfigType::Long) => ("a whole number of 64 bits", "64비트 정수"),
-        Expectation::Type(ConfigType::Short) => ("a whole number of 16 bits", "16비트 정수"),
-        Expectation::Type(ConfigType::Double) => ("a decimal number", "십진수"),
-        Expectation::Type(ConfigType::Class) => ("the name of a class", "클래스 이름"),
-        Expectation::Type(ConfigType::List) => ("values between commas", "쉼표로 나눈 값"),
+        Expectation::Type(ConfigType::Int) => ("a 32-bit integer", "32비트 정수"),
+        Expectation::Type(ConfigType::Long) => ("a 64-bit integer", "64비트 정수"),
+        Expectation::Type(ConfigType::Short) => ("a 16-bit integer", "16비트 정수"),
+        Expectation::Type(ConfigType::Double) => ("a decimal number", "실수"),
+        Expectation::Type(ConfigType::Class) => ("a class name", "클래스 이름"),
+        Expectation::Type(ConfigType::List) => ("comma-separated values", "쉼표로 구분한 값"),
         Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(Valid::Any) => ("a value", "값"),
         Expectation::Valid(Valid::NotEmpty) => ("a value that is not empty", "비어 있지 않은 값"),
         Expectation::Valid(Valid::Range { low, high, also }) => {

@@ -61,12 +61,14 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
     let (leader, follower, controller, you) = (by(Voice::Leader), by(Voice::Follower), by(Voice::Controller), by(Voice::You));
     let (voice, said) = match fact {
         Fact::RecordSent { partition, key: Some(key), .. } => {
-            producer("sends key %0 to %1", "%1에 레코드 보냄 (키 %0)", &[Code(key), Code(partition)])
+            producer("sends a record with key %0 to %1", "키가 %0인 레코드를 %1에 보냄", &[Code(key), Code(partition)])
         }
         Fact::RecordSent { partition, choice: PartitionChoice::Explicit, .. } => {
-            producer("sends to %0, as the record specifies", "지정한 %0에 레코드 보냄", &[Code(partition)])
+            producer("sends a record to %0, the partition that it names", "지정한 %0에 레코드 보냄", &[Code(partition)])
         }
-        Fact::RecordSent { partition, .. } => producer("sends without a key to %0", "%0에 키 없는 레코드 보냄", &[Code(partition)]),
+        Fact::RecordSent { partition, .. } => {
+            producer("sends a record without a key to %0", "%0에 키 없는 레코드 보냄", &[Code(partition)])
+        }
         Fact::RecordAcknowledged { partition, offset: Some(offset), sent_at, .. } => producer(
             "gets the ack for %0, %1 after `send()`",
             "%0 ack 받음 (`send()` 후 %1)",
@@ -94,20 +96,20 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             producer("gets the ack for %0", "%0 ack 받음", &[Code(&records(partition, *base_offset, *last_offset))])
         }
         Fact::RecordAcknowledged { partition, offset: None, .. } => {
-            producer("asks for no answer for %0: acks=0", "%0: acks=0이라 응답을 요청하지 않음", &[Code(partition)])
+            producer("expects no ack from %0: acks=0", "acks=0이라 %0의 ack를 기다리지 않음", &[Code(partition)])
         }
         Fact::RecordFailed { partition: Some(to), error, .. } => {
-            producer("gives up a record for %0: %1", "%0 레코드 전송 포기: %1", &[Code(to), Code(error)])
+            producer("gives up on a record for %0: %1", "%0 레코드 전송 포기: %1", &[Code(to), Code(error)])
         }
-        Fact::RecordFailed { partition: None, error, .. } => producer("gives up a record: %0", "레코드 전송 포기: %0", &[Code(error)]),
+        Fact::RecordFailed { partition: None, error, .. } => producer("gives up on a record: %0", "레코드 전송 포기: %0", &[Code(error)]),
         Fact::BatchRetried { partition, error, .. } => {
-            producer("sends again to %0 after %1", "%1 때문에 %0에 다시 보냄", &[Code(partition), Code(&error.name())])
+            producer("retries a batch for %0 after %1", "%1 때문에 %0에 다시 보냄", &[Code(partition), Code(&error.name())])
         }
         Fact::ProducerIdAssigned { producer_id, epoch: 0 } => {
-            producer("is producer %0, epoch 0", "프로듀서 ID %0 받음 (에포크 0)", &[Text(producer_id)])
+            producer("gets producer id %0, epoch 0", "프로듀서 ID %0 받음 (에포크 0)", &[Text(producer_id)])
         }
         Fact::ProducerIdAssigned { producer_id, epoch } => producer(
-            "is producer %0, epoch %1: writes with an older epoch are refused from now on",
+            "gets producer id %0, epoch %1: writes with an older epoch are refused from now on",
             "프로듀서 ID %0 받음 (에포크 %1): 이제 이전 에포크의 쓰기는 거부됨",
             &[Text(producer_id), Text(epoch)],
         ),
@@ -116,7 +118,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             producer("can only abort its transaction now: %0", "이제 트랜잭션을 중단할 수만 있음: %0", &[Code(error)])
         }
         Fact::TransactionFailed { error, fatal: true, .. } => {
-            producer("can send nothing more: %0", "더는 아무것도 보낼 수 없음: %0", &[Code(error)])
+            producer("can't send any more: %0", "더는 아무것도 보낼 수 없음: %0", &[Code(error)])
         }
         Fact::TransactionExtended { id, partitions, .. } => {
             leader("adds %1 to transaction %0", "트랜잭션 %0의 파티션에 %1 추가", &[Code(id), Code(&list(partitions))])
@@ -133,7 +135,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             &[Code(id)],
         ),
         Fact::TransactionDecided { id, by: TransactionEnd::TimedOut, .. } => {
-            leader("aborts transaction %0: it took too long", "트랜잭션 %0 중단: 시간 초과", &[Code(id)])
+            leader("aborts transaction %0: it timed out", "트랜잭션 %0 중단: 시간 초과", &[Code(id)])
         }
         Fact::TransactionCompleted { id, .. } => {
             leader("completes transaction %0: every partition has its marker", "트랜잭션 %0의 모든 파티션에 마커 기록 완료", &[Code(id)])
@@ -147,14 +149,14 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             consumer("reads %0", "%0 읽음", &[Code(&records(partition, *first_offset, *last_offset))])
         }
         Fact::OffsetsSkipped { partition, from, to } => consumer(
-            "passes over %0: markers, and records that were aborted or compacted",
-            "%0 건너뜀: 마커이거나, 중단 또는 압축된 레코드",
+            "skips %0: markers, or records that were aborted or compacted",
+            "%0 건너뜀: 마커이거나, 중단됐거나 컴팩션으로 지워진 레코드",
             &[Code(&records(partition, *from, *to - 1))],
         ),
         Fact::PositionReset { partition, offset } => {
-            consumer("will read %0 from %1", "%0|을 오프셋 %1부터 읽기로 함", &[Code(partition), Text(offset)])
+            consumer("will read %0 from offset %1", "%0의 읽기 위치를 오프셋 %1|로 정함", &[Code(partition), Text(offset)])
         }
-        Fact::PartitionsRevoked { partitions, .. } => consumer("gives back %0 (revoked)", "%0 반납", &[Code(&list(partitions))]),
+        Fact::PartitionsRevoked { partitions, .. } => consumer("gives up %0 (revoked)", "%0 반납", &[Code(&list(partitions))]),
         Fact::PartitionsAssigned { generation, partitions, .. } => match partitions.is_empty() {
             true => consumer("is assigned no partition (generation %0)", "할당받은 파티션 없음 (세대 %0)", &[Text(generation)]),
             false => consumer("is assigned %0 (generation %1)", "%0 할당받음 (세대 %1)", &[Code(&list(partitions)), Text(generation)]),
@@ -166,26 +168,28 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             "%1 동안 %0|을 호출하지 않아 그룹 %2에서 나감",
             &[Code(&"poll()"), Code(&"max.poll.interval.ms"), Code(group)],
         ),
-        Fact::ConsumerFailed { error } => consumer("polling fails: %0", "poll 실패: %0", &[Code(error)]),
+        Fact::ConsumerFailed { error } => consumer("fails to poll: %0", "poll 실패: %0", &[Code(error)]),
         Fact::MemberJoined { group, member } => {
-            consumer("%1 joins group %0", "%1|이 그룹 %0에 합류", &[Code(group), Name(&client_of(member))])
+            consumer("adds %1 to group %0", "%1|을 그룹 %0에 추가", &[Code(group), Name(&client_of(member))])
         }
-        Fact::MemberLeft { group, member, expired: false } => {
-            consumer("%1 leaves group %0", "%1|이 그룹 %0에서 나감", &[Code(group), Name(&client_of(member))])
-        }
+        Fact::MemberLeft { group, member, expired: false } => consumer(
+            "removes %1 from group %0: it has left",
+            "%1|을 그룹 %0에서 제외: 스스로 나감",
+            &[Code(group), Name(&client_of(member))],
+        ),
         Fact::MemberLeft { group, member, expired: true } => consumer(
             "removes %1 from group %0: its session timed out",
             "%1|을 그룹 %0에서 제외: 세션 만료",
             &[Code(group), Name(&client_of(member))],
         ),
         Fact::MemberAway { group, member } => consumer(
-            "%1 is away; group %0 keeps its partitions for it until its session ends",
-            "%1|이 잠시 떠남: 세션이 끝날 때까지 그룹 %0|이 파티션을 맡아 둠",
+            "keeps the partitions of %1 in group %0 while it is away, until its session expires",
+            "그룹 %0에서 잠시 나간 %1의 파티션을 세션이 만료될 때까지 유지",
             &[Code(group), Name(member)],
         ),
         Fact::RebalanceOverdue { group, member } => consumer(
-            "%1 did not give up its partitions in group %0 in time",
-            "%1|이 그룹 %0에서 제때 파티션을 반납하지 않음",
+            "finds that %1 did not give up its partitions in group %0 in time",
+            "그룹 %0의 %1|이 파티션을 제때 반납하지 않았음을 확인",
             &[Code(group), Name(&client_of(member))],
         ),
         Fact::TargetAssigned { group, epoch, assignor } => consumer(
@@ -194,18 +198,18 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             &[Code(group), Text(epoch), Code(assignor)],
         ),
         Fact::ProtocolChanged { group, protocol } => {
-            consumer("group %0 now uses the %1 protocol", "그룹 %0|이 이제 %1 프로토콜을 사용", &[Code(group), Code(protocol)])
+            consumer("switches group %0 to the %1 protocol", "그룹 %0|을 %1 프로토콜로 전환", &[Code(group), Code(protocol)])
         }
-        Fact::RebalanceStarted { group, .. } => consumer("group %0 rebalances", "그룹 %0 리밸런스 시작", &[Code(group)]),
+        Fact::RebalanceStarted { group, .. } => consumer("starts a rebalance of group %0", "그룹 %0 리밸런스 시작", &[Code(group)]),
         Fact::GroupStable { group, generation, members, .. } => consumer(
-            "group %0 is stable: generation %1, %2 member|s",
-            "그룹 %0 안정: 세대 %1, 멤버 %2개",
+            "marks group %0 as stable: generation %1, %2 member|s",
+            "그룹 %0 리밸런스 완료: 세대 %1, 멤버 %2개",
             &[Code(group), Text(generation), Text(members)],
         ),
-        Fact::GroupEmpty { group } => consumer("group %0 is empty", "그룹 %0에 멤버 없음", &[Code(group)]),
+        Fact::GroupEmpty { group } => consumer("marks group %0 as empty", "그룹 %0에 멤버 없음", &[Code(group)]),
         Fact::OffsetsCommitted { group, offsets } => {
             let offsets = list(offsets.iter().map(|(partition, offset)| record(partition, *offset)));
-            consumer("group %0 commits %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
+            consumer("stores the committed offsets of group %0: %1", "그룹 %0 오프셋 커밋: %1", &[Code(group), Code(&offsets)])
         }
         Fact::RecordsShared { partition, first_offset, last_offset, member, change, .. } => {
             let records = records(partition, *first_offset, *last_offset);
@@ -217,12 +221,12 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             &[Code(&records(partition, *base_offset, *last_offset)), Text(base_offset), Text(&(last_offset + 1)), Text(leader_epoch)],
         ),
         Fact::DuplicateFound { partition, base_offset } => leader(
-            "already has %0: a duplicate, not appended again",
+            "already has %0, and does not append the duplicate",
             "%0|은 이미 저장된 레코드라 중복 저장하지 않음",
             &[Code(&record(partition, *base_offset))],
         ),
         Fact::ProduceRefused { partition, error: error @ ErrorCode::NotEnoughReplicas } => leader(
-            "refuses a write to %0: %1, because fewer replicas are in sync than `min.insync.replicas` asks for",
+            "refuses a write to %0: %1, because fewer replicas are in sync than `min.insync.replicas` requires",
             "%0 쓰기 거부: %1, ISR이 `min.insync.replicas`보다 작음",
             &[Code(partition), Code(&error.name())],
         ),
@@ -241,11 +245,13 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             }
         }
         Fact::HighWatermarkAdvanced { partition, from, to } => {
-            leader("%0: high watermark %1 → %2", "%0: 하이 워터마크 %1 → %2", &[Code(partition), Text(from), Text(to)])
+            leader("advances the high watermark of %0: %1 → %2", "%0의 하이 워터마크 %1 → %2", &[Code(partition), Text(from), Text(to)])
         }
-        Fact::HighWatermarkLearned { partition, from, to } => {
-            follower("%0: learns high watermark %1 → %2", "%0: 하이 워터마크 갱신 %1 → %2", &[Code(partition), Text(from), Text(to)])
-        }
+        Fact::HighWatermarkLearned { partition, from, to } => follower(
+            "learns the high watermark of %0: %1 → %2",
+            "%0의 하이 워터마크 갱신 %1 → %2",
+            &[Code(partition), Text(from), Text(to)],
+        ),
         Fact::BecameLeader { partition, leader_epoch, start_offset } => leader(
             "leads %0 in epoch %1, from offset %2",
             "%0의 리더가 됨 (에포크 %1, 오프셋 %2부터)",
@@ -273,7 +279,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         ),
         Fact::BrokerRunning { .. } => leader("is running", "요청 처리 시작", &[]),
         Fact::RegistrationTimedOut { .. } => {
-            leader("finds no controller to register it and gives up", "등록해 줄 컨트롤러를 찾지 못해 종료", &[])
+            leader("finds no controller to register with, and exits", "등록해 줄 컨트롤러를 찾지 못해 종료", &[])
         }
         Fact::QuorumElectionStarted { epoch } => {
             controller("becomes a candidate in quorum epoch %0", "투표 요청 (쿼럼 에포크 %0)", &[Text(epoch)])
@@ -311,20 +317,22 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             &[Broker(*broker)],
         ),
         Fact::ShutdownStarted { broker } => {
-            controller("moves the leaders off %0: it shuts down", "%0 종료 준비: 리더를 다른 브로커로 넘김", &[Broker(*broker)])
+            controller("moves the leaders off %0, which is shutting down", "%0 종료 준비: 리더를 다른 브로커로 넘김", &[Broker(*broker)])
         }
         Fact::SessionEnded { broker, silent: Some(_) } => {
-            controller("the session of %0 expired: its ephemeral nodes are deleted", "%0의 세션 만료: 임시 노드 삭제", &[Broker(*broker)])
+            controller("expires the session of %0 and deletes its ephemeral nodes", "%0의 세션 만료: 임시 노드 삭제", &[Broker(*broker)])
         }
-        Fact::SessionEnded { broker, silent: None } => controller("%0 closed its session", "%0|이 세션을 종료함", &[Broker(*broker)]),
+        Fact::SessionEnded { broker, silent: None } => {
+            controller("closes the session of %0 at its request", "%0의 요청으로 세션 종료", &[Broker(*broker)])
+        }
         Fact::BrokerNodeExists { .. } => leader(
-            "can't start: the ephemeral node of its former session is still in ZooKeeper",
+            "can't start: the ephemeral node of its previous session is still in ZooKeeper",
             "시작할 수 없음: 이전 세션의 노드가 아직 ZooKeeper에 있음",
             &[],
         ),
         Fact::ControllerElected { broker, epoch } => controller(
-            "%0 is the controller, controller epoch %1",
-            "%0|이 컨트롤러가 됨 (컨트롤러 에포크 %1)",
+            "registers %0 as the controller, controller epoch %1",
+            "%0|을 컨트롤러로 등록 (컨트롤러 에포크 %1)",
             &[Broker(*broker), Text(epoch)],
         ),
         Fact::ControllerResigned { .. } => controller("resigns as controller", "컨트롤러에서 물러남", &[]),
@@ -334,10 +342,10 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         }
         Fact::LeaderElected { partition, to, leader_epoch, unclean, .. } => {
             let (en, ko) = match unclean {
-                false => ("elects %0 to lead %1 in epoch %2", "%0|을 에포크 %2의 %1 리더로 선출"),
+                false => ("elects %0 to lead %1 in epoch %2", "%0|을 %1의 리더로 선출 (에포크 %2)"),
                 true => (
                     "elects %0 to lead %1 in epoch %2: an unclean election, because it is not in the ISR",
-                    "%0|을 에포크 %2의 %1 리더로 선출: ISR에 없으므로 unclean 선출",
+                    "%0|을 %1의 리더로 선출 (에포크 %2): ISR에 없으므로 unclean 선출",
                 ),
             };
             controller(en, ko, &[Broker(*to), Code(partition), Text(leader_epoch)])
@@ -353,14 +361,14 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
             controller("adds partitions to topic %0: %1 → %2", "토픽 %0에 파티션 추가: %1개 → %2개", &[Code(topic), Text(from), Text(to)])
         }
         Fact::ConfigChanged { resource, name, value: None } => {
-            controller("gives %0 the default of %1 again", "%0의 %1 기본값 복원", &[Code(resource), Code(name)])
+            controller("resets %1 to its default for %0", "%0의 %1 기본값 복원", &[Code(resource), Code(name)])
         }
         Fact::ConfigChanged { resource, name, value: Some(value) } => {
             controller("sets %1 for %0", "%0에 %1 설정", &[Code(resource), Code(&format!("{name}={value}"))])
         }
         Fact::ConfigNotSimulated { name, value } => controller(
             "accepts %0, which is not simulated: it has no effect",
-            "%0: 받아들이지만 시뮬레이션하지 않으므로 효과 없음",
+            "%0 설정을 받았지만, 시뮬레이션하지 않는 설정이라 효과 없음",
             &[Code(&format!("{name}={value}"))],
         ),
         Fact::AdminRefused { request, error, config } => {
@@ -379,7 +387,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::Connected => producer("connects", "연결함", &[]),
         Fact::Disconnected => producer("closes its last connection", "마지막 연결을 닫음", &[]),
         Fact::PowerLost => leader("loses power", "전원 꺼짐", &[]),
-        Fact::DiskLost => leader("is killed, and its disk is empty", "강제 종료되고 디스크가 비워짐", &[]),
+        Fact::DiskLost => leader("is killed, and loses its disk", "강제 종료되고 디스크가 비워짐", &[]),
         Fact::DataLost { partition, from, to } => {
             let lost = records(partition, *to, *from - 1);
             leader("loses %0: its disk no longer has it", "%0 유실: 디스크에 남아 있지 않음", &[Code(&lost)])
@@ -387,30 +395,34 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::RecordsRemoved { partition, from, to, by } => {
             let gone = records(partition, *from, *to - 1);
             match by {
-                RemovedBy::Retention => {
-                    leader("deletes %0: older or more than the topic keeps", "%0 삭제: 토픽의 보존 기간이나 크기를 넘음", &[Code(&gone)])
-                }
-                RemovedBy::DeleteRecords => leader("deletes %0, as asked", "요청에 따라 %0 삭제", &[Code(&gone)]),
+                RemovedBy::Retention => leader(
+                    "deletes %0: past the topic's retention time or size",
+                    "%0 삭제: 토픽의 보관 기간이나 크기 제한을 넘음",
+                    &[Code(&gone)],
+                ),
+                RemovedBy::DeleteRecords => leader("deletes %0 on request", "요청에 따라 %0 삭제", &[Code(&gone)]),
             }
         }
         Fact::LogCompacted { partition, records } => leader(
-            "compacts %0: drops %1 older record|s of keys that have newer ones",
-            "%0 압축: 같은 키의 새 레코드가 있는 이전 레코드 %1개 삭제",
+            "compacts %0: drops %1 record|s whose keys have newer values",
+            "%0 컴팩션: 같은 키의 새 레코드가 있는 이전 레코드 %1개 삭제",
             &[Code(partition), Text(records)],
         ),
         Fact::DirectoryFailed { directory, .. } => {
             leader("can no longer write to log directory %0", "로그 디렉터리 %0에 더는 쓸 수 없음", &[Code(directory)])
         }
-        Fact::DiskSlowed { latency } => you("each write to its disk takes %0", "디스크 쓰기마다 %0 걸림", &[Text(&span(lang, *latency))]),
+        Fact::DiskSlowed { latency } => {
+            you("needs %0 for each write to its disk", "디스크 쓰기마다 %0 걸림", &[Text(&span(lang, *latency))])
+        }
         Fact::FaultInjected { api, client, fault } => (Voice::You, injected(lang, api, &name(*client), *fault)),
         Fact::Paused => leader("is paused", "일시 정지", &[]),
         Fact::Resumed => leader("is resumed", "재개", &[]),
-        Fact::LinkCut { both_ways: true, .. } => you("no longer reach each other", "서로 연결 끊김", &[]),
-        Fact::LinkCut { to, both_ways: false, .. } => you("no longer reaches %0", "%0|로 가는 패킷이 막힘", &[Name(&name(*to))]),
+        Fact::LinkCut { both_ways: true, .. } => you("can no longer reach each other", "서로 연결 끊김", &[]),
+        Fact::LinkCut { to, both_ways: false, .. } => you("can no longer reach %0", "%0|로 가는 패킷이 막힘", &[Name(&name(*to))]),
         Fact::LinkSlowed { latency, .. } => {
-            you("take %0 to reach each other", "서로 보내는 메시지에 %0 걸림", &[Text(&span(lang, *latency))])
+            you("take %0 to reach each other", "메시지가 전달되는 데 %0 걸림", &[Text(&span(lang, *latency))])
         }
-        Fact::LinkHealed { .. } => you("reach each other again", "서로 다시 연결됨", &[]),
+        Fact::LinkHealed { .. } => you("can reach each other again", "서로 다시 연결됨", &[]),
         Fact::ConnectionLost { to, why } => {
             let to = name(*to);
             match why {
@@ -430,31 +442,29 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
     Sentence { voice, who, said }
 }
 
-/// Tells what somebody has made happen to a client's request.
+/// Describes a fault that was injected into a client's request.
 fn injected(lang: Lang, api: &str, client: &str, fault: Fault) -> Rich {
     use Arg::{Code, Name, Text};
     let say = |en: &'static str, ko: &'static str, more: Arg| say(lang, en, ko, &[Code(&api), Name(&client), more]);
     match fault {
-        Fault::Error(error) => say(
-            "refuses the %0 request of %1 with %2: you asked for this error",
-            "지정하신 대로 %1의 %0 요청을 %2 오류로 거부",
-            Code(&error.name()),
-        ),
+        Fault::Error(error) => {
+            say("refuses %1's %0 request with %2, as you asked", "지정하신 대로 %1의 %0 요청을 %2 오류로 거부", Code(&error.name()))
+        }
         Fault::Delay(Part::Request, by) => {
-            say("gets the %0 request of %1 %2 later, as you asked", "지정하신 대로 %1의 %0 요청을 %2 늦게 받음", Text(&span(lang, by)))
+            say("gets %1's %0 request %2 late, as you asked", "지정하신 대로 %1의 %0 요청을 %2 늦게 받음", Text(&span(lang, by)))
         }
         Fault::Delay(Part::Response, by) => say(
-            "answers the %0 request of %1 %2 later, as you asked",
+            "answers %1's %0 request %2 late, as you asked",
             "지정하신 대로 %1의 %0 요청에 보낸 응답이 %2 늦게 도착",
             Text(&span(lang, by)),
         ),
         Fault::Lose(Part::Request) => say(
-            "never gets the %0 request of %1: the connection breaks, as you asked",
+            "never gets %1's %0 request: the connection breaks, as you asked",
             "지정하신 대로 연결이 끊겨 %1의 %0 요청을 받지 못함",
             Text(&""),
         ),
         Fault::Lose(Part::Response) => say(
-            "answers the %0 request of %1, but the response is lost: the connection breaks, as you asked",
+            "answers %1's %0 request, but the response is lost: the connection breaks, as you asked",
             "지정하신 대로 연결이 끊겨 %1의 %0 요청에 보낸 응답이 사라짐",
             Text(&""),
         ),
@@ -470,15 +480,15 @@ fn shared(lang: Lang, records: &str, member: &str, change: ShareChange) -> Rich 
     };
     let say = |en: &'static str, ko: &'static str| say(lang, en, ko, &[Code(&records), Name(&member), Text(&deliveries)]);
     match change {
-        ShareChange::Acquired { deliveries: 1 } => say("hands %0 to %1", "%0|을 %1에 전달"),
-        ShareChange::Acquired { .. } => say("hands %0 to %1: delivery %2", "%0|을 %1에 전달: %2번째 전달"),
-        ShareChange::Accepted => say("%1 accepts %0: the group is done with it", "%1|이 %0 처리 완료로 응답"),
-        ShareChange::Released => say("%1 gives back %0", "%1|이 %0 반납"),
-        ShareChange::Renewed => say("%1 needs more time for %0: its lock begins anew", "%1|이 %0의 잠금 연장"),
-        ShareChange::Rejected => say("%1 rejects %0: nobody gets it again", "%1|이 %0 거부: 다시 전달하지 않음"),
-        ShareChange::LockExpired => say("takes back %0: its lock ran out", "%0 회수: 잠금 시간 만료"),
-        ShareChange::MemberGone => say("takes back %0: %1 is gone", "%0 회수: %1의 연결이 끝남"),
-        ShareChange::Archived { .. } => say("gives up %0 after %2 deliveries", "%0 포기: %2번 전달해도 처리되지 않음"),
-        ShareChange::DeadLettered => say("has put %0 into the dead-letter queue", "%0|을 데드 레터 큐에 넣음"),
+        ShareChange::Acquired { deliveries: 1 } => say("delivers %0 to %1", "%0|을 %1에 전달"),
+        ShareChange::Acquired { .. } => say("delivers %0 again, to %1: delivery %2", "%0|을 %1에 다시 전달 (%2번째)"),
+        ShareChange::Accepted => say("marks %0 as done: %1 accepted it", "%0 처리 완료: %1|이 수락함"),
+        ShareChange::Released => say("takes back %0: %1 released it", "%0 회수: %1|이 반환함"),
+        ShareChange::Renewed => say("renews the lock on %0: %1 needs more time", "%1의 요청으로 %0의 잠금 연장"),
+        ShareChange::Rejected => say("will not deliver %0 again: %1 rejected it", "%0|을 다시 전달하지 않음: %1|이 거부함"),
+        ShareChange::LockExpired => say("takes back %0: its lock expired", "%0 회수: 잠금 시간 만료"),
+        ShareChange::MemberGone => say("takes back %0: %1 is gone", "%0 회수: %1의 연결이 끊김"),
+        ShareChange::Archived { .. } => say("gives up on %0 after %2 deliveries", "%0 포기: %2번 전달해도 처리되지 않음"),
+        ShareChange::DeadLettered => say("moves %0 to the dead-letter queue", "%0|을 데드 레터 큐에 넣음"),
     }
 }

@@ -19,7 +19,7 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
     let asked = words.next();
     let known = || COMMANDS.iter().chain([&TWIN]);
     let Some((command, examples)) = known().find(|(command, _)| asked == Some(*command)) else {
-        let hint = lang.pick("# more about one of them: help topic", "# 명령 하나를 자세히: help topic");
+        let hint = lang.pick("# for details on a command: help topic", "# 명령별 자세한 설명: help topic");
         let all = known().map(|(command, examples)| example(command, examples[0]));
         return Some([hint.to_owned()].into_iter().chain(all).collect());
     };
@@ -42,21 +42,23 @@ pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
 
 fn does(lang: Lang, command: &Command) -> &'static str {
     let (en, ko) = match command {
-        Command::Cluster(_) => ("Makes a cluster; on the page, in a new run.", "클러스터를 만듭니다. 페이지에서는 새 실행으로 시작합니다."),
+        Command::Cluster(_) => {
+            ("Creates a cluster. On the page, this starts a new run.", "클러스터를 만듭니다. 페이지에서는 새 실행으로 시작합니다.")
+        }
         Command::World(_) => (
-            "Goes on with the cluster that a server has stored, in place of `cluster`.",
+            "Continues from a cluster that a server has stored. Used instead of `cluster`.",
             "`cluster` 대신 서버가 저장한 클러스터 상태에서 이어 갑니다.",
         ),
         Command::Broker { .. } => ("Adds a broker.", "브로커를 추가합니다."),
-        Command::Unregister { .. } => ("Takes a stopped broker out of the cluster.", "정지한 브로커의 등록을 해제합니다."),
+        Command::Unregister { .. } => ("Removes a stopped broker from the cluster.", "정지한 브로커의 등록을 해제합니다."),
         Command::Topic { .. } => (
-            "Creates a topic; replicas= lists the brokers of each partition. With leader=, isr= and elr=, it begins as it is in another cluster.",
-            "토픽을 만듭니다. replicas=에는 파티션마다 둘 브로커를 적습니다. leader=, isr=, elr=을 쓰면 다른 클러스터에서와 같은 상태로 시작합니다.",
+            "Creates a topic; replicas= lists the brokers of each partition. With leader=, isr= and elr=, it starts in the state that it has in another cluster.",
+            "토픽을 만듭니다. replicas=에는 각 파티션을 배치할 브로커를 적습니다. leader=, isr=, elr=을 쓰면 다른 클러스터에서와 같은 상태로 시작합니다.",
         ),
         Command::Partitions { .. } => ("Grows a topic to this many partitions.", "토픽의 파티션을 이 개수로 늘립니다."),
         Command::Config { .. } => (
-            "Changes the configuration of a topic, a group, one broker, or all of them.",
-            "토픽, 그룹, 브로커 하나 또는 전체의 설정을 바꿉니다.",
+            "Changes the configuration of a topic, a group, one broker or all brokers.",
+            "토픽, 그룹, 브로커 하나 또는 모든 브로커의 설정을 바꿉니다.",
         ),
         Command::Delete { .. } => ("Deletes a topic.", "토픽을 삭제합니다."),
         Command::DeleteRecords { .. } => ("Removes the records before an offset.", "이 오프셋보다 앞에 있는 레코드를 삭제합니다."),
@@ -64,20 +66,22 @@ fn does(lang: Lang, command: &Command) -> &'static str {
         Command::Produce { .. } => ("Sends records and waits for their outcome.", "레코드를 보내고 결과를 기다립니다."),
         Command::Send { .. } => ("Sends records without waiting; see await.", "레코드를 보내고 기다리지 않습니다. 결과는 await로 봅니다."),
         Command::Await { .. } => ("Waits for the outcome of everything sent.", "보낸 레코드의 결과를 모두 기다립니다."),
-        Command::Rate { .. } | Command::RateOff { .. } => ("Keeps sending records until off.", "off 할 때까지 레코드를 계속 보냅니다."),
+        Command::Rate { .. } | Command::RateOff { .. } => {
+            ("Keeps sending records until you turn it off.", "off로 끌 때까지 레코드를 계속 보냅니다.")
+        }
         Command::Begin { .. } => ("Begins a transaction.", "트랜잭션을 시작합니다."),
         Command::Commit { .. } => ("Commits a consumer's positions, or a transaction.", "컨슈머의 위치나 트랜잭션을 커밋합니다."),
         Command::Abort { .. } => ("Aborts a transaction.", "트랜잭션을 중단합니다."),
         Command::Offsets { .. } => ("Adds a consumer's positions to a transaction.", "컨슈머의 위치를 트랜잭션에 넣습니다."),
         Command::Consumer { .. } => ("Starts a consumer, which keeps polling.", "컨슈머를 시작합니다. 계속 poll합니다."),
-        Command::Subscribe { .. } => ("Changes the topics a consumer wants.", "컨슈머가 구독하는 토픽을 바꿉니다."),
+        Command::Subscribe { .. } => ("Changes the topics that a consumer subscribes to.", "컨슈머가 구독하는 토픽을 바꿉니다."),
         Command::Poll { .. } => (
-            "Stops the application's polling while heartbeats go on, or lets it poll again.",
+            "Stops the application's polling while heartbeats continue, or lets it poll again.",
             "애플리케이션의 poll을 멈추거나 다시 시작합니다. 하트비트는 계속 나갑니다.",
         ),
         Command::Share { .. } => ("Starts a member of a share group.", "공유 그룹의 멤버를 시작합니다."),
         Command::Acknowledge { .. } => (
-            "A share consumer's answer for records it holds: accept, release, reject or renew.",
+            "Acknowledges records that a share consumer holds: accept, release, reject or renew.",
             "공유 컨슈머가 받은 레코드에 응답합니다: accept, release, reject, renew.",
         ),
         Command::Reset { .. } => ("Sets a group's committed offset from outside.", "그룹의 커밋 오프셋을 외부에서 바꿉니다."),
@@ -88,51 +92,58 @@ fn does(lang: Lang, command: &Command) -> &'static str {
         Command::Close { .. } => ("Closes a client cleanly.", "클라이언트를 정상 종료합니다."),
         Command::Freeze { .. } => ("Pauses a client's process.", "클라이언트의 프로세스를 일시 정지합니다."),
         Command::Thaw { .. } => ("Resumes a client's process.", "클라이언트의 프로세스를 재개합니다."),
-        Command::Kill { .. } => ("Kills a process; its disk stays.", "프로세스를 강제 종료합니다. 디스크는 남습니다."),
-        Command::Stop { .. } => {
-            ("Shuts a node down; a broker hands over its leaders first.", "노드를 정상 종료합니다. 브로커는 리더를 먼저 넘겨줍니다.")
-        }
-        Command::Start { .. } => ("Starts a stopped node on the same disk.", "정지한 노드를 같은 디스크로 시작합니다."),
+        Command::Kill { .. } => ("Kills a process; its disk is kept.", "프로세스를 강제 종료합니다. 디스크는 남습니다."),
+        Command::Stop { .. } => (
+            "Shuts a node down cleanly; a broker first hands its partitions to new leaders.",
+            "노드를 정상 종료합니다. 브로커는 리더를 먼저 넘겨줍니다.",
+        ),
+        Command::Start { .. } => ("Starts a stopped node with the same disk.", "정지한 노드를 같은 디스크로 시작합니다."),
         Command::Pause { .. } => ("Pauses a process, as a long GC would.", "긴 GC처럼 프로세스를 일시 정지합니다."),
         Command::Resume { .. } => ("Resumes a paused process.", "일시 정지한 프로세스를 재개합니다."),
         Command::PowerLoss { .. } => (
-            "Cuts a machine's power: what was not flushed is gone, and no connection closes. With keep=, only the process dies, and these partitions keep that many records.",
+            "Cuts a machine's power: unflushed data is lost, and its connections are not closed. With keep=, only the process dies, and these partitions keep that many records.",
             "머신의 전원을 끕니다. 플러시되지 않은 레코드는 사라지고, 연결은 닫히지 않습니다. keep=이 있으면 프로세스만 종료되고, 지정한 파티션에 그만큼의 레코드만 남습니다.",
         ),
         Command::LoseDisk { .. } => ("Kills a broker and empties its disk.", "브로커를 강제 종료하고 디스크를 비웁니다."),
-        Command::LoseDir { .. } => ("Fails one log directory of a running broker.", "실행 중인 브로커의 로그 디렉터리 하나가 고장 납니다."),
-        Command::Cut { .. } => {
-            ("Cuts the link between two nodes; with -> only one way.", "두 노드 사이의 링크를 끊습니다. ->는 한쪽만 끊습니다.")
-        }
+        Command::LoseDir { .. } => ("Fails one log directory of a running broker.", "실행 중인 브로커의 로그 디렉터리 하나를 고장 냅니다."),
+        Command::Cut { .. } => (
+            "Cuts the link between two nodes; with ->, in one direction only.",
+            "두 노드 사이의 링크를 끊습니다. ->를 쓰면 한 방향만 끊습니다.",
+        ),
         Command::Heal { .. } => ("Heals a link, or all of them.", "링크 하나 또는 전부를 다시 잇습니다."),
         Command::Slow { .. } => ("Makes a link slow or lossy.", "링크를 느리게 하거나 패킷이 유실되게 합니다."),
-        Command::Fail { .. } => {
-            ("Makes a follower give up a partition until its leader changes.", "리더가 바뀔 때까지 팔로워가 파티션 복제를 포기하게 합니다.")
-        }
+        Command::Fail { .. } => (
+            "Makes a follower stop fetching a partition until its leader changes.",
+            "리더가 바뀔 때까지 팔로워가 파티션 복제를 멈추게 합니다.",
+        ),
         Command::Disk { .. } => ("Slows a disk down.", "디스크를 느리게 합니다."),
         Command::Elect { .. } => ("Elects a partition's leader.", "파티션의 리더를 선출합니다."),
         Command::Reassign { .. } => ("Moves a partition to other brokers.", "파티션을 다른 브로커에 재할당합니다."),
-        Command::After { .. } => {
-            ("Gives another command later, while everything goes on.", "다른 명령을 나중에 실행합니다. 그동안 모든 것은 계속 동작합니다.")
-        }
+        Command::After { .. } => (
+            "Schedules a command for later, without waiting for it.",
+            "명령을 나중에 실행하도록 예약합니다. 실행될 때까지 기다리지는 않습니다.",
+        ),
         Command::On { .. } | Command::Off(_) => (
-            "Waits for a request or an event, and then gives a command. That very request can also get an error, or come late or never. nth= waits for the nth, times= does it so often, off takes it back.",
+            "Waits for a request or an event, and then runs a command. It can also fail, delay or lose that request. nth= waits for the nth occurrence, times= repeats it, and off cancels it.",
             "요청이나 이벤트를 기다렸다가 명령을 실행합니다. 바로 그 요청을 오류로 거부하거나, 늦추거나, 사라지게 할 수도 있습니다. nth=는 몇 번째인지, times=는 몇 번 할지 정하고, off로 취소합니다.",
         ),
         Command::Fault { fault: Fault::Lose(_), .. } => (
-            "Loses a message with its connection. A client that gets no response sends again: this is how duplicates come about.",
-            "메시지를 연결과 함께 잃어버립니다. 응답을 받지 못한 클라이언트는 다시 보내므로 중복이 생길 수 있습니다.",
+            "Loses a message by breaking its connection. A client that gets no response retries, which can cause duplicates.",
+            "연결을 끊어 메시지를 유실시킵니다. 응답을 받지 못한 클라이언트는 다시 보내므로 중복이 생길 수 있습니다.",
         ),
-        Command::Fault { .. } => ("Makes a request or a response come later.", "요청이나 응답이 늦게 도착하게 합니다."),
+        Command::Fault { .. } => ("Delays a request or a response.", "요청이나 응답이 늦게 도착하게 합니다."),
         Command::Wait { .. } | Command::WaitOn(_) => (
-            "Lets time pass: so much, until something occurs, or until every line `on` is done. In a file, `@9.5 kill broker-1` gives that command 9.5 s after the start, whatever still waits.",
+            "Lets time pass: for a duration, until an event occurs, or until every `on` line is done. In a file, `@9.5 kill broker-1` runs that command 9.5 s after the start, even if earlier commands are still waiting.",
             "정한 시간 동안, 어떤 일이 일어날 때까지, 또는 모든 `on` 줄이 끝날 때까지 시간이 흐르게 합니다. 파일에서 `@9.5 kill broker-1`처럼 쓰면 앞 명령의 결과를 기다리지 않고 시작 후 9.5초에 실행합니다.",
         ),
-        Command::Promise(_) => ("Says what the run is to keep.", "실행이 지켜야 할 약속을 정합니다."),
-        Command::Describe(_) => ("Shows the state of something.", "현재 상태를 보여 줍니다."),
+        Command::Promise(_) => ("States a condition that the run must meet.", "실행이 지켜야 할 조건을 정합니다."),
+        Command::Describe(_) => (
+            "Shows the current state of a topic, a log, a group, the brokers, the quorum or the records.",
+            "토픽, 로그, 그룹, 브로커, 쿼럼, 레코드의 현재 상태를 보여 줍니다.",
+        ),
         Command::Outside(_) => (
-            "What a program outside of the simulation did, as a server recorded it.",
-            "시뮬레이션 밖의 프로그램이 한 일을 서버가 기록한 것입니다.",
+            "Replays what a program outside the simulation did, as a server recorded it.",
+            "시뮬레이션 밖의 프로그램이 한 일을 서버가 기록한 대로 재현합니다.",
         ),
     };
     lang.pick(en, ko)

@@ -29,22 +29,22 @@ pub fn problem(lang: Lang, line: usize, problem: &Problem) -> Rich {
     let expected = expected(lang, &problem.expected);
     let args = [Arg::Text(&line), Arg::Code(&problem.found), Arg::Text(&expected)];
     if problem.found.is_empty() {
-        say(lang, "Line %0 ends; expected %2.", "%0행이 중간에 끝났습니다. 필요한 값: %2.", &args)
+        say(lang, "Line %0 ends too early; expected %2.", "%0행이 중간에 끝났습니다. 필요한 값: %2.", &args)
     } else {
-        say(lang, "Line %0: found %1, expected %2.", "%0행: %1 대신 필요한 값: %2.", &args)
+        say(lang, "Line %0: found %1, expected %2.", "%0행의 %1|을 인식할 수 없습니다. 필요한 값: %2.", &args)
     }
 }
 
 fn expected(lang: Lang, expected: &Expected) -> String {
     let (en, ko) = match expected {
-        Expected::Line => ("a line of one of these tools", "이 도구들이 출력하는 행"),
+        Expected::Line => ("a line printed by one of these tools", "이 도구들이 출력하는 행"),
         Expected::Field => ("a field of kafka-topics.sh --describe", "kafka-topics.sh --describe의 필드"),
         Expected::Given(field) => return format!("{field}:"),
         Expected::Number => ("a whole number", "정수"),
-        Expected::Ids => ("broker ids with commas between", "쉼표로 구분한 브로커 id"),
+        Expected::Ids => ("comma-separated broker ids", "쉼표로 구분한 브로커 id"),
         Expected::Once => ("each id once", "중복되지 않는 id"),
         Expected::Replicas => ("ids that are among the replicas", "replicas에 있는 id"),
-        Expected::Leader => ("an id of the ISR, or none", "ISR에 있는 id 또는 none"),
+        Expected::Leader => ("an id from the ISR, or none", "ISR에 있는 id 또는 none"),
         Expected::NewPartition => ("each partition once", "중복되지 않는 파티션"),
         Expected::FewerPartitions => ("at most 10,000 partitions", "파티션 10,000개 이하"),
         Expected::FewerBrokers => ("at most 100 brokers", "브로커 100대 이하"),
@@ -86,7 +86,7 @@ pub fn brokers(lang: Lang, brokers: &[Broker]) -> Rich {
 
 /// How many voters the quorum has.
 pub fn voters(lang: Lang, voters: usize) -> Rich {
-    say(lang, "Voters of the quorum: %0", "쿼럼 투표자: %0", &[Arg::Text(&voters)])
+    say(lang, "Quorum voters: %0", "쿼럼 투표자: %0", &[Arg::Text(&voters)])
 }
 
 /// How many of a topic's partitions were understood.
@@ -128,54 +128,54 @@ pub fn remark(lang: Lang, remark: &Remark) -> Rich {
         }
         Remark::OutOfIsr { partition, brokers } => say(
             lang,
-            "%0: outside the ISR, though alive: %1. Here it stays like this until a restart",
+            "%0: alive but not in the ISR: %1. The simulation keeps it that way until a restart",
             "%0: 살아 있지만 ISR에 없는 브로커: %1. 여기서는 재시작할 때까지 그대로 유지",
             &[Arg::Text(partition), Arg::Name(&broker_names(lang, brokers))],
         ),
         Remark::Stopped { broker } => say(
             lang,
-            "No leader has %0 in its ISR: here it is stopped",
+            "No leader has %0 in its ISR, so it is simulated as stopped",
             "%0|을 ISR에 둔 리더가 없음: 종료된 상태로 재현",
             &[Arg::Broker(*broker)],
         ),
         Remark::Renumbered { ids } => say(
             lang,
-            "Ids end at 3000 here, so brokers %0 are numbered anew from 1",
+            "Broker ids only go up to 3000 here, so brokers %0 are renumbered from 1",
             "여기서는 id가 3000까지여서 브로커 %0|은 1번부터 번호를 새로 받음",
             &[Arg::Ids(ids)],
         ),
         Remark::Undescribed { topic, partitions } => say(
             lang,
-            "%0: %1 partition|s without a line that is understood; here in sync, on brokers of the others",
+            "%0: %1 partition|s without a readable line; simulated as in sync, on the brokers of the other partitions",
             "%0: 인식한 행이 없는 파티션 %1개. 여기서는 다른 파티션의 브로커에 모두 동기화된 상태로 재현",
             &[Arg::Code(topic), Arg::Text(partitions)],
         ),
         Remark::Observers { partition, brokers } => say(
             lang,
-            "%0: Apache Kafka has no observers: %1 left out",
+            "%0: %1 left out, because Apache Kafka has no observers",
             "%0: Apache Kafka에는 옵저버가 없어 %1 제외",
             &[Arg::Text(partition), Arg::Name(&broker_names(lang, brokers))],
         ),
         Remark::UnknownConfig { name } => {
-            say(lang, "%0 is no configuration of Kafka 4.4: left out", "%0: Kafka 4.4의 설정이 아니어서 제외", &[Arg::Code(name)])
+            say(lang, "%0 is not a Kafka 4.4 configuration, and is left out", "%0: Kafka 4.4의 설정이 아니어서 제외", &[Arg::Code(name)])
         }
         Remark::OutOfRange { name, value, taken } => say(
             lang,
             "%0: Kafka 4.4 no longer allows %1, so here it is %2",
-            "%0: Kafka 4.4에서는 %1|을 쓸 수 없어 여기서는 %2",
+            "%0: Kafka 4.4에서는 %1|을 쓸 수 없어 %2|로 대체",
             &[Arg::Code(name), Arg::Text(value), Arg::Text(taken)],
         ),
         Remark::Differs { name } => say(
             lang,
-            "Brokers differ in %0: the first value is taken for all",
+            "%0 differs between brokers: the first value is used for all",
             "%0: 브로커마다 값이 달라 첫 번째 값을 모두에 적용",
             &[Arg::Code(name)],
         ),
         Remark::NoPartitions { topic } => {
-            say(lang, "%0: no partition is described, left out", "%0: 파티션 행이 없어 제외", &[Arg::Code(topic)])
+            say(lang, "%0 is left out, because none of its partitions is described", "%0: 파티션 행이 없어 제외", &[Arg::Code(topic)])
         }
         Remark::Voters { ids } => {
-            say(lang, "Voters %0 stand here as 3001 and on", "투표자 %0|은 여기서 3001번부터 번호를 새로 받음", &[Arg::Ids(ids)])
+            say(lang, "Voters %0 are renumbered from 3001", "투표자 %0|은 여기서 3001번부터 번호를 새로 받음", &[Arg::Ids(ids)])
         }
     }
 }
@@ -185,7 +185,7 @@ pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
     let nothing = Word::NothingLoaded.of(lang);
     let args = [Arg::Text(&(paste.counted() - paste.wrong())), Arg::Text(&paste.counted())];
     if let Some(refused) = refused {
-        say(lang, "It could not be built: %0", "클러스터를 만들 수 없습니다: %0", &[Arg::Text(&refused)])
+        say(lang, "The cluster could not be built: %0", "클러스터를 만들 수 없습니다: %0", &[Arg::Text(&refused)])
     } else if paste.lines.is_empty() {
         Rich::plain(nothing)
     } else if !paste.is_cluster() {
@@ -193,14 +193,14 @@ pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
     } else if paste.wrong() == 0 {
         say(
             lang,
-            "All %0 lines are understood. It starts as a new run; the one you came from stays.",
+            "All %0 lines are understood. The cluster opens as a new run; your current run is kept.",
             "%0행을 모두 인식했습니다. 새 실행으로 시작하며, 이전 실행은 그대로 남습니다.",
             &args[1..],
         )
     } else {
         say(
             lang,
-            "%0 of %1 lines are understood, and the others are left out. It starts as a new run; the one you came from stays.",
+            "%0 of %1 lines are understood, and the others are left out. The cluster opens as a new run; your current run is kept.",
             "%1행 중 %0행을 인식했고 나머지는 제외합니다. 새 실행으로 시작하며, 이전 실행은 그대로 남습니다.",
             &args,
         )
@@ -211,7 +211,7 @@ pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
 pub fn to_fill_in(lang: Lang) -> Rich {
     say(
         lang,
-        "`$B` is your cluster; what is underlined is yours to fill in. Waiting times are yours to keep: nothing here is timed. Each console producer is a new client.",
+        "`$B` is your cluster's address. Fill in the underlined parts. The waits between commands are not included. Each console producer is a new client.",
         "`$B`는 실제 클러스터의 주소입니다. 밑줄 친 곳은 직접 채우세요. 명령 사이의 대기 시간은 들어 있지 않습니다. 콘솔 프로듀서는 실행할 때마다 새 클라이언트입니다.",
         &[],
     )
@@ -223,15 +223,17 @@ pub fn note(lang: Lang, note: &Note) -> String {
         Note::None => String::new(),
         Note::OnHost(host) => say(
             lang,
-            "no script of Kafka's does this; on a test cluster, on the host of %0",
+            "Kafka has no script for this; on a test cluster only, on the host of %0",
             "Kafka 스크립트로는 안 됨: 테스트 클러스터에서만, %0의 호스트에서",
             &[Arg::Text(host)],
         )
         .text(),
         Note::ScriptOnHost(host) => say(lang, "on the host of %0", "%0의 호스트에서", &[Arg::Text(host)]).text(),
-        Note::Nothing => lang.pick("no script does this; here it was:", "해당 스크립트 없음. 여기서 실행한 명령:").to_owned(),
+        Note::Nothing => {
+            lang.pick("there is no script for this; the command here was:", "해당 스크립트 없음. 여기서 실행한 명령:").to_owned()
+        }
         Note::AtClient(client) => say(lang, "in the terminal of %0", "%0의 터미널에서", &[Arg::Text(client)]).text(),
         Note::EmptyGroup => lang.pick("once the group has no members", "그룹에 멤버가 없을 때").to_owned(),
-        Note::Terminals => lang.pick("a terminal for each", "각각 다른 터미널에서").to_owned(),
+        Note::Terminals => lang.pick("each in its own terminal", "각각 다른 터미널에서").to_owned(),
     }
 }

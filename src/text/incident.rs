@@ -26,7 +26,7 @@ pub fn refused(lang: Lang, refused: &Refused) -> String {
         ),
         (Refused::Excerpt, _) => lang
             .pick(
-                "found single lines of a dump, expected all that `kafka-dump-log.sh --cluster-metadata-decoder` prints: each record changes what the ones before it left",
+                "found single lines of a dump, expected the whole output of `kafka-dump-log.sh --cluster-metadata-decoder`: each record builds on the ones before it",
                 "덤프의 일부 행만 있습니다. 레코드는 앞선 상태를 바꾸므로 `kafka-dump-log.sh --cluster-metadata-decoder`의 출력 전체가 필요합니다",
             )
             .to_owned(),
@@ -37,7 +37,7 @@ pub fn refused(lang: Lang, refused: &Refused) -> String {
             )
             .to_owned(),
         (Refused::NoSnapshot { from }, Lang::En) => {
-            format!("the log begins at offset {from}, and the snapshot it goes on from is missing: add the .checkpoint files of the folder")
+            format!("the log begins at offset {from}, and the snapshot before it is missing: add the .checkpoint files of the folder")
         }
         (Refused::NoSnapshot { from }, Lang::Ko) => {
             format!("로그가 오프셋 {from}에서 시작하는데 그 앞의 스냅샷이 없습니다. 폴더의 .checkpoint 파일도 함께 넣어 주세요")
@@ -60,9 +60,11 @@ pub fn damage(lang: Lang, damage: &Damage) -> String {
     let what = match fault {
         Fault::CutOff => lang.pick("it is cut off", "파일이 도중에 끊겼습니다"),
         Fault::Checksum => lang.pick("a checksum is wrong", "체크섬이 맞지 않습니다"),
-        Fault::NoBatch => lang.pick("these bytes are no record batch", "레코드 배치가 아닌 바이트입니다"),
-        Fault::Compressed => lang.pick("a batch is compressed, which a metadata log never is", "메타데이터 로그에 없는 압축 배치입니다"),
-        Fault::Unfinished => lang.pick("the snapshot has no end", "스냅샷의 끝이 없습니다"),
+        Fault::NoBatch => lang.pick("these bytes are not a record batch", "레코드 배치가 아닌 바이트입니다"),
+        Fault::Compressed => {
+            lang.pick("a batch is compressed, which a metadata log never is", "메타데이터 로그에는 있을 수 없는 압축된 배치입니다")
+        }
+        Fault::Unfinished => lang.pick("the snapshot is incomplete", "스냅샷이 완전하지 않습니다"),
     };
     let last = match (after, lang) {
         (None, _) => String::new(),
@@ -79,7 +81,7 @@ pub fn damage(lang: Lang, damage: &Damage) -> String {
 pub fn unknown_offset(lang: Lang, offset: i64, first: i64, last: i64) -> String {
     match lang {
         Lang::En => format!("found offset {offset}, expected one from {first} to {last}: the log holds no others"),
-        Lang::Ko => format!("오프셋 {offset}은 이 로그에 없습니다. {first}부터 {last}까지 볼 수 있습니다"),
+        Lang::Ko => format!("이 로그에 없는 오프셋입니다: {offset}. {first}부터 {last}까지 볼 수 있습니다"),
     }
 }
 
@@ -93,7 +95,7 @@ pub const DUMP: &str = "kafka-dump-log.sh --cluster-metadata-decoder --files 000
 pub fn where_it_lies(lang: Lang) -> Rich {
     say(
         lang,
-        "From any controller or broker; Kafka may keep running. The folder lies in `metadata.log.dir`, or else in the first of `log.dirs`.",
+        "Copy it from any controller or broker; Kafka can keep running. The folder is in `metadata.log.dir`, or else in the first of `log.dirs`.",
         "컨트롤러나 브로커 아무 곳에서나 가져오면 되고, Kafka를 멈출 필요는 없습니다. 폴더는 `metadata.log.dir`, 없으면 `log.dirs`의 첫 디렉터리에 있습니다.",
         &[],
     )
@@ -132,7 +134,7 @@ pub fn topic_of(lang: Lang) -> &'static str {
 pub fn broker_state(lang: Lang, registration: &BrokerRegistration) -> &'static str {
     match (registration.fenced, registration.in_controlled_shutdown) {
         (true, _) => lang.pick("fenced", "차단됨"),
-        (false, true) => lang.pick("shuts down", "종료 중"),
+        (false, true) => lang.pick("shutting down", "종료 중"),
         (false, false) => lang.pick("alive", "정상"),
     }
 }
@@ -180,11 +182,11 @@ pub fn simulated(lang: Lang, simulation: &Simulation) -> Rich {
             "%0 당시의 클러스터입니다. 로그는 비어 있고, 그 전에 유실된 레코드는 세지 않습니다.",
         ),
         1 => (
-            "This is your cluster just before %0, when %1 went away. Press play, and fail it with its power button. Does it end better if you first change a setting, such as `min.insync.replicas`?",
+            "This is your cluster just before %0, when %1 went down. Press Play, and switch it off with its power button. Does it end better if you first change a setting, such as `min.insync.replicas`?",
             "%0, %1|이 빠지기 직전의 클러스터입니다. 재생한 뒤 전원 버튼으로 이 브로커를 꺼 보세요. `min.insync.replicas` 같은 설정을 먼저 바꾸면 결과가 달라질까요?",
         ),
         _ => (
-            "This is your cluster just before %0. Then %1 went away, in this order. Press play, and fail them with their power buttons. Does it end better if you first change a setting, such as `min.insync.replicas`?",
+            "This is your cluster just before %0. Then %1 went down, in this order. Press Play, and switch them off with their power buttons. Does it end better if you first change a setting, such as `min.insync.replicas`?",
             "%0 직전의 클러스터입니다. 그 뒤 %1 순서로 빠졌습니다. 재생한 뒤 전원 버튼으로 하나씩 꺼 보세요. `min.insync.replicas` 같은 설정을 먼저 바꾸면 결과가 달라질까요?",
         ),
     };
@@ -256,7 +258,7 @@ pub fn sections(lang: Lang, incident: &Incident, report: &Report) -> Vec<Section
         });
         Section::new(harm, count, title(lang, count, subject, en, ko), lines)
     };
-    let refused = say(lang, "It took no records with `acks=all`.", "`acks=all` 레코드를 받지 않았습니다.", &[]);
+    let refused = say(lang, "It refused writes with `acks=all`.", "`acks=all` 레코드를 받지 않았습니다.", &[]);
     let were = "partition was|partitions were";
     let offline = (were, "without a leader", "리더가 없던 파티션");
     let short = (were, "under `min.insync.replicas`", "`min.insync.replicas`에 못 미친 파티션");
@@ -340,7 +342,7 @@ fn unclean(lang: Lang, incident: &Incident, election: &Election, (from, to): (i6
     let (from, to, leader) = (time_of_day(from), time_of_day(to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
         (
-            "What it acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader. With `acks=1`, records from just before are at risk too.",
+            "Records acknowledged from %0 to %1 may be gone: %2 was out of sync then, and became the leader. With `acks=1`, records from just before are at risk too.",
             "%0부터 %1까지 ack를 받은 레코드가 유실됐을 수 있습니다. 그동안 ISR에 없던 %2|이 리더가 되었습니다. `acks=1`이면 그 직전 레코드도 위험합니다.",
         )
     } else {
@@ -351,10 +353,10 @@ fn unclean(lang: Lang, incident: &Incident, election: &Election, (from, to): (i6
     };
     let cause = election.partitions.first().and_then(|id| step(incident, *id, election.moment)).map(|step| step.cause);
     let who = match cause {
-        Some(Cause::Ordered) => lang.pick(" Somebody ordered this election.", " 누군가 unclean 선출을 실행했습니다."),
+        Some(Cause::Ordered) => lang.pick(" This election was started manually.", " 수동으로 실행한 unclean 선출입니다."),
         _ => lang.pick(
-            " Somebody ordered this election, or `unclean.leader.election.enable` is on.",
-            " 누군가 unclean 선출을 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
+            " This election was started manually, or `unclean.leader.election.enable` is on.",
+            " unclean 선출을 수동으로 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
         ),
     };
     fill(&(lang.pick(en, ko).to_owned() + who), &[Arg::Name(&from), Arg::Name(&to), Arg::Name(&leader)])
@@ -382,22 +384,22 @@ fn others(lang: Lang, incident: &Incident, ids: &[Id], is_all: bool) -> (String,
 fn silent(lang: Lang, gone: Gone, same_process: Option<bool>) -> &'static str {
     match (same_process, gone) {
         (Some(true), _) => lang.pick(
-            "The same process came back later, so it had stood still or was cut off.",
+            "The same process came back later, so it had been paused or cut off.",
             "나중에 같은 프로세스가 돌아왔으므로, 멈춰 있었거나 네트워크가 끊겼던 것입니다.",
         ),
         (Some(false), Gone::Fenced) => lang.pick(
-            "It led nothing, and a new process came back later: it had died, or it shut down in order.",
+            "It led nothing, and a new process came back later: it had crashed or shut down cleanly.",
             "리더인 파티션이 없었고 나중에 새 프로세스로 돌아왔습니다. 죽었거나 정상 종료한 것입니다.",
         ),
         (Some(false), _) => lang.pick(
-            "A new process came back later, so it had died, or somebody restarted it.",
-            "나중에 새 프로세스로 돌아왔으므로, 죽었거나 누군가 재시작한 것입니다.",
+            "A new process came back later, so it had crashed or been restarted.",
+            "나중에 새 프로세스로 돌아왔으므로, 죽었거나 재시작된 것입니다.",
         ),
         (None, Gone::Fenced) => lang.pick(
-            "It led nothing: it had died, stood still or was cut off, or it shut down in order.",
+            "It led nothing: it had crashed, paused, been cut off or shut down cleanly.",
             "리더인 파티션이 없었습니다. 죽었거나, 멈췄거나, 네트워크가 끊겼거나, 정상 종료한 것입니다.",
         ),
-        (None, _) => lang.pick("It had died, stood still or was cut off.", "죽었거나, 멈췄거나, 네트워크가 끊긴 것입니다."),
+        (None, _) => lang.pick("It had crashed, paused or been cut off.", "죽었거나, 멈췄거나, 네트워크가 끊긴 것입니다."),
     }
 }
 
@@ -407,9 +409,9 @@ fn away(lang: Lang, incident: &Incident, report: &Report) -> Section {
         let (en, ko) = match absence.gone {
             Gone::Silent => ("It sent no heartbeats. ", "하트비트가 끊겼습니다. "),
             Gone::Fenced => ("", ""),
-            Gone::Stopped => ("It shut down in order.", "정상 종료했습니다."),
-            Gone::Restarted => ("A new process started before the session ran out.", "세션이 만료되기 전에 새 프로세스가 시작됐습니다."),
-            Gone::Unregistered => ("Somebody took it out of the cluster.", "누군가 클러스터에서 제거했습니다."),
+            Gone::Stopped => ("It shut down cleanly.", "정상 종료했습니다."),
+            Gone::Restarted => ("A new process started before the session expired.", "세션이 만료되기 전에 새 프로세스가 시작됐습니다."),
+            Gone::Unregistered => ("It was removed from the cluster.", "클러스터에서 제거됐습니다."),
             Gone::Before => ("It was away when the log began.", "로그가 시작될 때 이미 없었습니다."),
         };
         let cause = match absence.gone {
@@ -447,10 +449,10 @@ fn controllers(lang: Lang, report: &Report) -> Section {
         }
         .to_owned();
         if silence.is_some() {
-            says += lang.pick(" Nobody decided anything for %2.", " %2 동안 아무 결정도 없었습니다.");
+            says += lang.pick(" No controller made a decision for %2.", " %2 동안 컨트롤러가 아무 결정도 내리지 않았습니다.");
         }
         if silent_for >= LONG_SILENCE {
-            says += lang.pick(" Whatever failed in that time was noticed only later.", " 그동안 일어난 장애는 나중에야 감지됐습니다.");
+            says += lang.pick(" Any failure in that time was noticed only later.", " 그동안 일어난 장애는 나중에야 감지됐습니다.");
         }
         let (time, says) = (handover.silent_since.unwrap_or(handover.time), fill(&says, &args));
         Line { who: other.clone(), partitions: Vec::new(), time, after: handover.moment + 1, span: silence, says }
@@ -471,7 +473,7 @@ pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
         let args = [Arg::Code(&list(&report.brittle))];
         notes.push(say(
             lang,
-            "`min.insync.replicas` is as high as the number of replicas: %0. Whichever broker fails, writes with `acks=all` stop there.",
+            "`min.insync.replicas` equals the number of replicas: %0. If any of their brokers fails, writes with `acks=all` stop.",
             "`min.insync.replicas`가 복제본 수와 같은 토픽: %0. 브로커가 하나만 죽어도 `acks=all` 쓰기가 멈춥니다.",
             &args,
         ));
@@ -479,13 +481,13 @@ pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
     if report.absences.iter().any(|absence| absence.gone == Gone::Silent) {
         notes.push(say(
             lang,
-            "With `acks=1`, records that a dead leader had not passed on are lost whenever another broker takes over.",
+            "With `acks=1`, records that were not yet copied from a dead leader are lost whenever another broker takes over.",
             "`acks=1`이면 죽은 리더가 아직 복제하지 않은 레코드는 리더가 바뀔 때마다 유실됩니다.",
             &[],
         ));
         notes.push(say(
             lang,
-            "A broker that sends no heartbeats is fenced after `broker.session.timeout.ms` (9 s by default), so it was gone before.",
+            "A broker that sends no heartbeats is fenced after `broker.session.timeout.ms` (9 s by default), so it actually failed earlier.",
             "하트비트가 끊긴 브로커는 `broker.session.timeout.ms`(기본 9초)가 지나야 차단되므로, 실제로는 그 전부터 없었습니다.",
             &[],
         ));
@@ -493,27 +495,27 @@ pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
     if report.assumes_min_isr {
         notes.push(say(
             lang,
-            "The log does not have `min.insync.replicas` of every topic. Where it is missing, 1 is assumed, which is Kafka's default.",
+            "The log does not show `min.insync.replicas` for every topic. Where it is missing, 1 is assumed, which is Kafka's default.",
             "로그에 `min.insync.replicas`가 없는 토픽은 Kafka의 기본값인 1로 가정했습니다.",
             &[],
         ));
     }
     for missing in &incident.missing {
         let args = [Arg::Text(&missing.from), Arg::Text(&(missing.to - 1))];
-        notes.push(say(lang, "Records %0 to %1 are missing.", "레코드 %0–%1이 없습니다.", &args));
+        notes.push(say(lang, "Records %0 to %1 are missing.", "레코드 %0–%1|이 없습니다.", &args));
     }
     notes.extend(incident.damage.iter().map(|broken| Rich::plain(&damage(lang, broken))));
     if incident.unknown > 0 {
         let args = [Arg::Text(&incident.unknown)];
         let (en, ko) = (
-            "Unknown records left out, perhaps of a newer Kafka: %0.",
+            "Unknown records left out, perhaps from a newer Kafka: %0.",
             "알 수 없는 레코드 %0개는 제외했습니다. 더 새로운 Kafka의 레코드일 수 있습니다.",
         );
         notes.push(say(lang, en, ko, &args));
     }
     notes.push(say(
         lang,
-        "The log holds no records, offsets or clients, and does not say who gave an order.",
+        "The log holds no records, offsets or clients, and does not say who ran a command.",
         "이 로그에는 레코드, 오프셋, 클라이언트가 없으며 누가 명령했는지도 알 수 없습니다.",
         &[],
     ));
@@ -542,7 +544,7 @@ pub fn event(lang: Lang, incident: &Incident, event: &Event) -> Vec<String> {
         count(counts.unclean, "an unclean election", "%0 unclean elections", "unclean 선출 %0건"),
         brokers(BrokerEvent::Fenced, "%0 is fenced", "%0 are fenced", "%0 차단"),
         brokers(BrokerEvent::Stopping, "%0 shuts down", "%0 shut down", "%0 정상 종료"),
-        brokers(BrokerEvent::Unregistered, "%0 is taken out", "%0 are taken out", "%0 제거"),
+        brokers(BrokerEvent::Unregistered, "%0 is removed", "%0 are removed", "%0 제거"),
         brokers(BrokerEvent::Registered, "%0 registers", "%0 register", "%0 등록"),
         brokers(BrokerEvent::Joined, "%0 joins", "%0 join", "%0 합류"),
         brokers(BrokerEvent::Active, "%0 is back", "%0 are back", "%0 복귀"),
@@ -616,7 +618,7 @@ pub fn standing(lang: Lang, standing: &ClusterHealth) -> Rich {
         (0, 0, 0) => say(lang, "All replicas are in sync.", "모든 복제본이 ISR에 있습니다.", &[]),
         (0, 0, _) => say(
             lang,
-            "Every partition has a leader; %0 of %1 lack a replica in sync.",
+            "Every partition has a leader; %0 of %1 have a replica that is out of sync.",
             "모든 파티션에 리더가 있지만 %1개 중 %0개는 ISR에 빠진 복제본이 있습니다.",
             &args,
         ),
@@ -652,20 +654,18 @@ pub fn cause(lang: Lang, step: &Step) -> Rich {
         Cause::Fenced(id, gone, same_process) => {
             let what = match gone {
                 Gone::Fenced => lang.pick("%0 is fenced. ", "%0|이 차단됩니다. "),
-                _ => lang.pick("%0 is fenced: its session ran out. ", "%0의 세션이 만료되어 차단됩니다. "),
+                _ => lang.pick("%0 is fenced: its session expired. ", "%0의 세션이 만료되어 차단됩니다. "),
             };
             fill(&(what.to_owned() + silent(lang, gone, same_process)), &[Arg::Broker(id)])
         }
-        Cause::Stopped(id) => say(lang, "%0 shuts down in order.", "%0|이 정상 종료합니다.", &[Arg::Broker(id)]),
+        Cause::Stopped(id) => say(lang, "%0 shuts down cleanly.", "%0|이 정상 종료합니다.", &[Arg::Broker(id)]),
         Cause::Registered(id) => say(
             lang,
-            "A new process of %0 registers. The old one did not shut down in order, so records may be missing on its disk.",
+            "A new process of %0 registers. The old one did not shut down cleanly, so records may be missing from its disk.",
             "%0의 새 프로세스가 등록됩니다. 이전 프로세스가 정상 종료하지 않아 디스크에 없는 레코드가 있을 수 있습니다.",
             &[Arg::Broker(id)],
         ),
-        Cause::Unregistered(id) => {
-            say(lang, "Somebody takes %0 out of the cluster.", "누군가 %0|을 클러스터에서 제거합니다.", &[Arg::Broker(id)])
-        }
+        Cause::Unregistered(id) => say(lang, "%0 is removed from the cluster.", "%0|이 클러스터에서 제거됩니다.", &[Arg::Broker(id)]),
         Cause::Directory(id) => say(lang, "A log directory of %0 fails.", "%0의 로그 디렉터리가 고장 납니다.", &[Arg::Broker(id)]),
         Cause::Back(id) if step.after.leader == id => {
             say(lang, "%0 is back, and leads.", "%0|이 돌아와 리더가 됩니다.", &[Arg::Broker(id)])
@@ -674,29 +674,25 @@ pub fn cause(lang: Lang, step: &Step) -> Rich {
         Cause::Back(id) => say(lang, "%0 is back, but out of sync.", "%0|이 돌아오지만 ISR에는 없습니다.", &[Arg::Broker(id)]),
         Cause::Ordered => say(
             lang,
-            "**Somebody orders an unclean election**, and %0 leads without the latest records. No setting did this: another partition could have had such a leader too, and got none.",
-            "**누군가 unclean 선출을 실행해** %0|이 최신 레코드 없이 리더가 됩니다. 설정 때문은 아닙니다. 같은 처지의 다른 파티션에는 리더가 생기지 않았습니다.",
+            "**An unclean election is started manually**, and %0 leads without the latest records. No setting caused this: another partition in the same state got no leader.",
+            "**unclean 선출이 수동으로 실행되어** %0|이 최신 레코드 없이 리더가 됩니다. 설정 때문은 아닙니다. 같은 처지의 다른 파티션에는 리더가 생기지 않았습니다.",
             &leader,
         ),
         Cause::Unclean => say(
             lang,
-            "**An unclean election**: %0 leads without the latest records. Somebody ordered it, or `unclean.leader.election.enable` is on.",
-            "**unclean 선출**: %0|이 최신 레코드 없이 리더가 됩니다. 누군가 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
+            "**An unclean election**: %0 leads without the latest records. It was started manually, or `unclean.leader.election.enable` is on.",
+            "**unclean 선출**: %0|이 최신 레코드 없이 리더가 됩니다. 수동으로 실행했거나 `unclean.leader.election.enable`이 켜져 있습니다.",
             &leader,
         ),
         Cause::Preferred => say(
             lang,
-            "%0, the preferred replica, leads again. The controller balanced the leaders, or somebody ordered it.",
-            "선호 리더 %0|이 다시 리더가 됩니다. 컨트롤러가 리더를 재조정했거나 누군가 실행했습니다.",
+            "%0, the preferred replica, leads again. The controller balanced the leaders, or the election was started manually.",
+            "선호 리더 %0|이 다시 리더가 됩니다. 컨트롤러가 리더를 재조정했거나 선출을 수동으로 실행했습니다.",
             &leader,
         ),
-        Cause::Reassigning => {
-            say(lang, "Somebody orders a reassignment: replicas %0.", "누군가 재할당을 실행합니다. 복제본 %0.", &replicas)
-        }
+        Cause::Reassigning => say(lang, "A reassignment starts: replicas %0.", "재할당이 시작됩니다. 복제본 %0.", &replicas),
         Cause::Reassigned => say(lang, "The reassignment is complete: replicas %0.", "재할당이 끝났습니다. 복제본 %0.", &replicas),
-        Cause::Cancelled => {
-            say(lang, "Somebody cancels the reassignment: replicas %0.", "누군가 재할당을 취소합니다. 복제본 %0.", &replicas)
-        }
+        Cause::Cancelled => say(lang, "The reassignment is cancelled: replicas %0.", "재할당이 취소됩니다. 복제본 %0.", &replicas),
         Cause::FellBehind => say(
             lang,
             "%0 leaves the ISR: it was behind for `replica.lag.time.max.ms`, because it was slow or cut off from the leader.",
@@ -716,7 +712,7 @@ const EVENTS: usize = 500;
 
 /// The report and everything that happened, as Markdown.
 pub fn markdown(lang: Lang, incident: &Incident, report: &Report) -> String {
-    let mut text = format!("# {}\n\n", lang.pick("What hurt", "장애 보고서"));
+    let mut text = format!("# {}\n\n", lang.pick("Incident report", "장애 보고서"));
     let sections = sections(lang, incident, report);
     if let Some((from, to)) = extent(&sections) {
         text += &format!("{}\n", when(lang, from, to));
@@ -743,7 +739,7 @@ pub fn markdown(lang: Lang, incident: &Incident, report: &Report) -> String {
         let quiet = last.map(|last| told.times.0 - last).filter(|quiet| *quiet >= 3_600_000);
         if let Some(quiet) = quiet {
             let length = lasted(quiet, lang);
-            text += &format!("- {}\n", say(lang, "%0 of quiet", "%0 동안 변화 없음", &[Arg::Text(&length)]).text());
+            text += &format!("- {}\n", say(lang, "no changes for %0", "%0 동안 변화 없음", &[Arg::Text(&length)]).text());
         }
         last = Some(told.times.1);
         text += &format!("- {}: {}\n", time_of_day(told.times.0), event(lang, incident, told).join("; "));
@@ -751,7 +747,7 @@ pub fn markdown(lang: Lang, incident: &Incident, report: &Report) -> String {
     if left > 0 {
         text += &format!("- {}\n", more(lang, left));
     }
-    text += &format!("\n## {}\n\n", lang.pick("What the log can't say", "로그로 알 수 없는 것"));
+    text += &format!("\n## {}\n\n", lang.pick("What the log can't tell", "로그로 알 수 없는 것"));
     for note in notes(lang, incident, report) {
         text += &format!("- {}\n", note.markdown());
     }
@@ -774,5 +770,5 @@ pub fn extent(sections: &[Section]) -> Option<(i64, i64)> {
 }
 
 pub fn quiet(lang: Lang) -> &'static str {
-    lang.pick("Nothing hurt in this time.", "이 기간에는 장애가 없었습니다.")
+    lang.pick("Nothing went wrong in this period.", "이 기간에는 장애가 없었습니다.")
 }

@@ -39,7 +39,7 @@ fn bytes(count: i64) -> String {
 pub fn blocked(lang: Lang, records: i64) -> String {
     say(
         lang,
-        "%0 more wait for metadata or memory before they get a partition.",
+        "Records waiting for metadata or memory before they get a partition: %0",
         "레코드 %0개는 메타데이터나 메모리를 기다리는 중이라 아직 파티션이 없습니다.",
         &[Arg::Text(&records)],
     )
@@ -57,7 +57,7 @@ pub fn batches(lang: Lang, row: &Row) -> String {
         |is: fn(BatchState) -> bool| row.batches.iter().filter(|batch| is(batch.state)).map(|batch| batch.records.len()).sum::<usize>();
     say(
         lang,
-        "%0: %1 acknowledged, %2 in flight, %3 to be sent again, %4 not sent yet, %5 given up",
+        "%0: %1 acknowledged, %2 in flight, %3 to be sent again, %4 not sent yet, %5 failed",
         "%0: ack 받음 %1개, 전송 중 %2개, 재전송 대기 %3개, 보내기 전 %4개, 실패 %5개",
         &[
             Arg::Text(&row.partition),
@@ -79,7 +79,7 @@ pub fn batch_state(lang: Lang, state: BatchState) -> &'static str {
         BatchState::InFlight => lang.pick("in flight", "전송 중"),
         BatchState::Retrying => lang.pick("to be sent again", "재전송 대기"),
         BatchState::Acknowledged => lang.pick("acknowledged", "ack 받음"),
-        BatchState::Failed(_) => lang.pick("given up", "실패"),
+        BatchState::Failed(_) => lang.pick("failed", "실패"),
     }
 }
 
@@ -126,36 +126,36 @@ pub fn life(lang: Lang, life: &Life) -> (Rich, Rich) {
     let ends_at = life.timers.iter().find(|of| of.name == timer).and_then(|of| of.ends_at);
     let (en, ko) = match (life.state, ends_at) {
         (BatchState::Filling, Some(_)) => (
-            ["The batch for %0 waits %1 for more records.", "It goes at once when it is full."],
+            ["The batch for %0 waits %1 for more records.", "It is sent at once when it is full."],
             ["%0 배치는 %1 동안 레코드를 더 기다립니다.", "가득 차면 바로 보냅니다."],
         ),
         (BatchState::Filling, None) => (
-            ["The batch for %0 can go.", "It waits for its leader, or for a free place on the connection."],
-            ["%0 배치는 보낼 준비가 됐습니다.", "리더를 알게 되거나 연결에 빈자리가 나기를 기다립니다."],
+            ["The batch for %0 is ready to be sent.", "It is waiting for a leader, or for a free slot on the connection."],
+            ["%0 배치는 보낼 준비가 됐습니다.", "리더가 확인되거나 연결에 요청을 더 보낼 수 있을 때까지 기다립니다."],
         ),
         (BatchState::Queued, _) => (
-            ["The batch for %0 is closed and waits for its turn.", "Earlier batches of its partition go first."],
+            ["The batch for %0 is closed and waiting for its turn.", "Earlier batches of its partition go first."],
             ["%0 배치는 다 채워졌고 차례를 기다립니다.", "같은 파티션의 앞선 배치가 먼저 갑니다."],
         ),
         (BatchState::InFlight, Some(_)) => (
-            ["The batch for %0 has no answer yet.", "Without one, the request ends in %1."],
-            ["%0 배치는 아직 응답이 없습니다.", "응답이 없으면 요청은 %1 뒤에 끝납니다."],
+            ["The batch for %0 has no answer yet.", "Without one, the request times out in %1."],
+            ["%0 배치는 아직 응답이 없습니다.", "응답이 없으면 요청은 %1 뒤에 타임아웃됩니다."],
         ),
         (BatchState::InFlight, None) => (["The batch for %0 has no answer yet.", ""], ["%0 배치는 아직 응답이 없습니다.", ""]),
         (BatchState::Retrying, _) => {
             let (en, ko) = match ends_at {
-                Some(_) => ("The batch for %0 goes again in %1.", "%0 배치는 %1 뒤에 다시 보냅니다."),
-                None => ("The batch for %0 goes again as soon as it can.", "%0 배치는 가능해지면 바로 다시 보냅니다."),
+                Some(_) => ("The batch for %0 is retried in %1.", "%0 배치는 %1 뒤에 다시 보냅니다."),
+                None => ("The batch for %0 is retried as soon as possible.", "%0 배치는 가능해지면 바로 다시 보냅니다."),
             };
             let (why, ko_why) = (
-                "The last request ended with %3. Records of the partition that weren't sent yet wait behind it; other partitions go on.",
-                "마지막 요청은 %3|로 끝났습니다. 같은 파티션에서 아직 보내지 않은 레코드는 그 뒤에서 기다리고, 다른 파티션은 계속 진행합니다.",
+                "The last request failed with %3. The partition's unsent records wait behind this batch; other partitions are not affected.",
+                "마지막 요청은 %3 오류로 실패했습니다. 같은 파티션에서 아직 보내지 않은 레코드는 그 뒤에서 기다리고, 다른 파티션은 계속 진행합니다.",
             );
             ([en, why], [ko, ko_why])
         }
         (BatchState::Acknowledged, _) => (["The batch for %0 was acknowledged after %2.", ""], ["%0 배치는 %2 만에 ack를 받았습니다.", ""]),
         (BatchState::Failed(_), _) => {
-            (["The producer gave the batch for %0 up after %2: %3.", ""], ["프로듀서는 %0 배치를 %2 만에 포기했습니다: %3.", ""])
+            (["The producer gave up on the batch for %0 after %2: %3.", ""], ["프로듀서는 %0 배치를 %2 만에 포기했습니다: %3.", ""])
         }
     };
     let error = match life.state {
@@ -210,14 +210,14 @@ pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
     let partition = Arg::Code(&view.partition);
     let Some(holds) = &view.holds else {
         let (en, ko) = match view.rows.is_empty() {
-            true => (["No transaction is in sight in %0.", ""], ["%0에 보이는 트랜잭션이 없습니다.", ""]),
+            true => (["This part of %0 has no transactions.", ""], ["%0의 이 구간에는 트랜잭션이 없습니다.", ""]),
             false => (
                 [
-                    "Every transaction in %0 is decided.",
-                    "`read_committed` reads up to the high watermark. Markers take offsets, but no application gets them.",
+                    "Every transaction in %0 is committed or aborted.",
+                    "`read_committed` reads up to the high watermark. Markers take up offsets, but applications never see them.",
                 ],
                 [
-                    "%0의 모든 트랜잭션이 결정됐습니다.",
+                    "%0의 모든 트랜잭션이 커밋되거나 중단됐습니다.",
                     "`read_committed`로도 하이 워터마크까지 읽습니다. 마커는 오프셋을 차지하지만 애플리케이션에는 전달되지 않습니다.",
                 ],
             ),
@@ -227,16 +227,16 @@ pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
     let (en, ko) = match holds.others {
         0 => ("%0 hides %1 offset|s of %2 from `read_committed`.", "%0 때문에 %2의 오프셋 %1개가 `read_committed`에 보이지 않습니다."),
         _ => (
-            "%0 hides %1 offset|s of %2 from `read_committed`, among them %3 record|s of others.",
+            "%0 hides %1 offset|s of %2 from `read_committed`, including %3 record|s from other producers or transactions.",
             "%0 때문에 %2의 오프셋 %1개가 `read_committed`에 보이지 않습니다. 그중 %3개는 다른 프로듀서나 트랜잭션의 레코드입니다.",
         ),
     };
     let (why, ko_why) = match holds.aborted_from {
         Some(_) => (
-            "It ends when its producer commits or aborts. From %4 on the coordinator may abort it.",
+            "It ends when its producer commits or aborts. From %4 on, the coordinator may abort it.",
             "프로듀서가 커밋하거나 중단하면 끝납니다. %4부터는 코디네이터가 중단할 수 있습니다.",
         ),
-        None => ("It is decided, but readers can't see its marker yet.", "결과는 정해졌지만 마커가 아직 보이지 않습니다."),
+        None => ("It is decided, but consumers can't see its marker yet.", "결과는 정해졌지만 마커가 아직 보이지 않습니다."),
     };
     let aborted_from = clock(holds.aborted_from.unwrap_or(EPOCH) - EPOCH);
     let args = [Arg::Name(&holds.id), Arg::Text(&holds.offsets), partition, Arg::Text(&holds.others), Arg::Text(&aborted_from)];
@@ -247,7 +247,7 @@ pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
 pub fn instance(lang: Lang, name: &str, instance: &Instance) -> String {
     let epoch = Arg::Text(&instance.epochs.last().map_or(-1, |(_, epoch)| i64::from(*epoch)));
     match instance.fenced_at {
-        Some(_) => say(lang, "%0: epoch %1, fenced by a later one", "%0: 에포크 %1, 더 높은 에포크에 차단됨", &[Arg::Text(&name), epoch]),
+        Some(_) => say(lang, "%0: epoch %1, fenced by a newer epoch", "%0: 에포크 %1, 더 높은 에포크에 차단됨", &[Arg::Text(&name), epoch]),
         None => say(lang, "%0: epoch %1, may write", "%0: 에포크 %1, 쓸 수 있음", &[Arg::Text(&name), epoch]),
     }
     .text()
@@ -291,7 +291,7 @@ pub fn record_state(lang: Lang, state: Option<RecordState>) -> &'static str {
 pub fn shared_record(lang: Lang, cell: &Cell, limit: i32) -> String {
     say(
         lang,
-        "%0, %1, delivered %2 time|s of %3",
+        "%0, %1, delivered %2 of at most %3 times",
         "%0, %1, %3번 중 %2번 전달됨",
         &[Arg::Text(&cell.at.offset), Arg::Text(&record_state(lang, cell.state)), Arg::Text(&cell.deliveries), Arg::Text(&limit)],
     )
@@ -323,7 +323,7 @@ pub fn shared_member(lang: Lang, member: &Member) -> String {
     match left {
         Some(left) => say(
             lang,
-            "%0 holds %1 record|s; the first lock ends in %2",
+            "%0 holds %1 record|s; the first lock expires in %2",
             "%0: 레코드 %1개 처리 중, 첫 잠금은 %2 뒤 만료",
             &[Arg::Text(&member.name), Arg::Text(&count), Arg::Text(&span(lang, left))],
         ),
@@ -344,7 +344,7 @@ pub fn holds(lang: Lang, count: i64) -> String {
 pub fn accepts_by_polling(lang: Lang, name: &str) -> Rich {
     say(
         lang,
-        "%0 accepts what it got with its next `poll()`.",
+        "%0 accepts its records when it next calls `poll()`.",
         "%0|은 다음 `poll()`에서 받은 레코드를 모두 수락합니다.",
         &[Arg::Name(&name)],
     )
@@ -361,7 +361,7 @@ pub fn delivery_end(lang: Lang, change: ShareChange) -> &'static str {
         ShareChange::Accepted => lang.pick("accepted", "수락"),
         ShareChange::Released => lang.pick("released", "반환"),
         ShareChange::Rejected => lang.pick("rejected", "거부"),
-        ShareChange::LockExpired => lang.pick("lock ran out", "잠금 만료"),
+        ShareChange::LockExpired => lang.pick("lock expired", "잠금 만료"),
         ShareChange::MemberGone => lang.pick("member gone", "멤버 없음"),
         ShareChange::Archived { .. } => lang.pick("archived", "보관"),
         ShareChange::Acquired { .. } | ShareChange::Renewed | ShareChange::DeadLettered => "",
@@ -378,37 +378,37 @@ pub fn shared_now(lang: Lang, story: &Story, limit: i32) -> (Rich, Rich) {
     let count = story.deliveries.last().map_or(0, |last| last.number);
     let ended = story.deliveries.last().and_then(|last| last.ended).map(|(_, change)| delivery_end(lang, change));
     let (last, ko_last) = match ended {
-        Some(_) => ("The last delivery ended so: %5.", "마지막 전달의 결과: %5."),
+        Some(_) => ("Result of the last delivery: %5.", "마지막 전달의 결과: %5."),
         None => ("", ""),
     };
     let (en, ko) = match (&story.holder, story.state) {
         (Some(holder), _) => {
             let (why, ko_why) = match (holder.explicit, count >= limit) {
                 (_, true) => (
-                    "If it doesn't accept the record within %4, the group gives it up.",
+                    "If it doesn't accept the record within %4, the group gives up on it.",
                     "%4 안에 수락하지 않으면 그룹이 이 레코드를 포기합니다.",
                 ),
                 (true, _) => (
-                    "Without an answer within %4 any member can get it again.",
-                    "%4 안에 응답하지 않으면 아무 멤버나 다시 받을 수 있습니다.",
+                    "Without an answer within %4, any member can get it again.",
+                    "%4 안에 응답하지 않으면 어느 멤버든 다시 받을 수 있습니다.",
                 ),
                 (false, _) => (
-                    "Its next `poll()` accepts the record. Without one within %4 any member can get it again.",
-                    "다음 `poll()`에서 수락됩니다. %4 안에 호출하지 않으면 아무 멤버나 다시 받을 수 있습니다.",
+                    "Its next `poll()` accepts the record. Without one within %4, any member can get it again.",
+                    "다음 `poll()`에서 수락됩니다. %4 안에 호출하지 않으면 어느 멤버든 다시 받을 수 있습니다.",
                 ),
             };
             let ko = "%3|이 %0|을 처리 중입니다. 최대 %2번 중 %1번째 전달입니다.";
             (["%3 has %0: delivery %1 of at most %2.", why], [ko, ko_why])
         }
         (None, Some(RecordState::Available)) if count > 0 => {
-            (["%0 was delivered %1 time|s and waits for a member.", last], ["%0|은 %1번 전달됐고 다음 멤버를 기다립니다.", ko_last])
+            (["%0 was delivered %1 time|s and is waiting for a member.", last], ["%0|은 %1번 전달됐고 다음 멤버를 기다립니다.", ko_last])
         }
         (None, None | Some(RecordState::Available | RecordState::Acquired)) => {
-            (["Nobody has got %0 yet.", ""], ["%0|은 아직 아무도 받지 않았습니다.", ""])
+            (["%0 has not been delivered yet.", ""], ["%0|은 아직 전달되지 않았습니다.", ""])
         }
         (None, Some(RecordState::Acknowledged)) => (["The group is done with %0.", ""], ["그룹은 %0 처리를 마쳤습니다.", ""]),
         (None, Some(RecordState::Archiving | RecordState::Archived)) => {
-            (["Nobody in the group gets %0 again.", last], ["그룹의 누구도 %0|을 다시 받지 않습니다.", ko_last])
+            (["%0 will not be delivered to this group again.", last], ["%0|은 이 그룹에 다시 전달되지 않습니다.", ko_last])
         }
     };
     let holder = story.holder.as_ref();

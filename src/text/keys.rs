@@ -63,7 +63,7 @@ pub fn moved(lang: Lang, moved: &Moved) -> Rich {
         0 => say(lang, "**No key moves.**", "**이동하는 키가 없습니다.**", &[]),
         _ => say(
             lang,
-            "**%0 of %1 keys move.** What they wrote before stays behind, so their order breaks once.",
+            "**%0 of %1 keys move.** Their old records stay where they are, so their order breaks once.",
             "**키 %1개 중 %0개가 이동합니다.** 이미 쓴 레코드는 그대로 남으므로 순서가 한 번 깨집니다.",
             &args,
         ),
@@ -73,12 +73,12 @@ pub fn moved(lang: Lang, moved: &Moved) -> Rich {
 /// The verdict on a key that two clients treat differently, and why that matters.
 pub fn verdict(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
     if is_same {
-        let why = lang.pick("All its records have one order, whoever sends them.", "누가 보내든 모든 레코드의 순서가 유지됩니다.");
+        let why = lang.pick("Its records stay in order, whichever client sends them.", "누가 보내든 모든 레코드의 순서가 유지됩니다.");
         return (lang.pick("One partition", "같은 파티션"), why);
     }
     let why = lang.pick(
-        "Its records have no common order, and a join or a compacted topic sees two halves.",
-        "레코드 사이에 순서가 없고, 조인이나 컴팩션 토픽에서는 반쪽씩만 보입니다.",
+        "Its records are not kept in order, and a join or a compacted topic sees the key in two separate places.",
+        "레코드의 순서가 보장되지 않고, 조인이나 컴팩션도 파티션마다 따로 이루어집니다.",
     );
     (lang.pick("Two clients, two partitions", "클라이언트 둘, 파티션 둘"), why)
 }
@@ -87,7 +87,7 @@ pub fn verdict(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
 pub fn cure(lang: Lang) -> Rich {
     say(
         lang,
-        "Give every librdkafka client `partitioner=murmur2_random`. New records follow; old ones stay.",
+        "Set `partitioner=murmur2_random` in every librdkafka client. This affects new records; old ones stay where they are.",
         "librdkafka 클라이언트마다 `partitioner=murmur2_random`을 설정하세요. 새 레코드부터 적용되고, 이미 쓴 레코드는 그대로 남습니다.",
         &[],
     )

@@ -13,7 +13,7 @@ pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
         "Your applications are at %0 and are not affected.",
-        "애플리케이션은 %0 시점이며, 영향을 받지 않습니다.",
+        "애플리케이션은 %0 시점에서 실행 중이며, 영향을 받지 않습니다.",
         &[Arg::Text(&clock)],
     )
 }
@@ -22,7 +22,7 @@ pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
 pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
     say(
         lang,
-        "Nothing here reaches your applications. Their cluster goes on at %0.",
+        "Nothing here reaches your applications. Their cluster keeps running at %0.",
         "여기서 하는 일은 애플리케이션에 영향을 주지 않습니다. 클러스터는 %0에서 계속 실행됩니다.",
         &[Arg::Code(&address)],
     )
@@ -30,14 +30,14 @@ pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
 
 /// The server is gone, or the way to it.
 pub fn not_heard(lang: Lang, address: &str) -> String {
-    say(lang, "The cluster at %0 doesn't answer.", "%0 클러스터가 응답하지 않습니다.", &[Arg::Text(&address)]).text()
+    say(lang, "The cluster at %0 is not responding.", "%0 클러스터가 응답하지 않습니다.", &[Arg::Text(&address)]).text()
 }
 
 /// What the page shows then.
 pub fn heard_until(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
-        "You see it as it was at %0. If it has ended, start it again: this page connects by itself.",
+        "You see it as it was at %0. If it has stopped, start it again; this page reconnects automatically.",
         "%0 시점의 모습입니다. 클러스터가 종료됐다면 다시 시작하세요. 이 페이지는 자동으로 다시 연결됩니다.",
         &[Arg::Text(&clock)],
     )
@@ -47,7 +47,7 @@ pub fn heard_until(lang: Lang, clock: &str) -> Rich {
 pub fn differs_since(lang: Lang, clock: &str) -> String {
     say(
         lang,
-        "Since %0, this page shows something else than the cluster.",
+        "Since %0, this page has differed from the real cluster.",
         "%0부터 이 페이지는 실제 클러스터와 다릅니다.",
         &[Arg::Text(&clock)],
     )
@@ -56,14 +56,14 @@ pub fn differs_since(lang: Lang, clock: &str) -> String {
 
 /// The remedy.
 pub fn reload_to_follow(lang: Lang) -> Rich {
-    say(lang, "That is a fault of the playground. Reload the page.", "플레이그라운드의 오류입니다. 페이지를 새로 고침하세요.", &[])
+    say(lang, "This is a bug in the playground. Reload the page.", "플레이그라운드의 오류입니다. 페이지를 새로 고침하세요.", &[])
 }
 
 /// The cluster runs, and nobody has connected yet.
 pub fn waits_for_application(lang: Lang) -> (Rich, Rich) {
     explain(
         lang,
-        ["The cluster runs, and waits for your application.", "Each broker has a port of its own."],
+        ["The cluster is running and waiting for your application.", "Each broker has its own port."],
         ["클러스터가 실행 중이며, 애플리케이션을 기다리고 있습니다.", "브로커마다 포트가 하나씩 있습니다."],
         &[],
     )
@@ -73,8 +73,8 @@ pub fn waits_for_application(lang: Lang) -> (Rich, Rich) {
 pub fn break_under_application(lang: Lang) -> Rich {
     say(
         lang,
-        "Click a power button or a link. To disturb one client only, name it: %0",
-        "전원 버튼이나 링크를 눌러 보세요. 클라이언트 하나만 방해하려면 이름을 적습니다: %0",
+        "Click a power button or a link. To affect only one client, name it: %0",
+        "전원 버튼이나 링크를 눌러 보세요. 클라이언트 하나에만 장애를 내려면 이름을 지정하세요: %0",
         &[Arg::Code(&"cut 2 checkout-service")],
     )
 }
@@ -83,8 +83,8 @@ pub fn break_under_application(lang: Lang) -> Rich {
 pub fn where_the_program_is(lang: Lang) -> Rich {
     say(
         lang,
-        "The program is in the project's releases. With its source, %0 builds and starts it.",
-        "프로그램은 프로젝트의 릴리스에 있습니다. 소스가 있다면 %0 명령이 빌드하고 시작합니다.",
+        "Download the program from the project's releases, or build and start it from source with %0.",
+        "프로그램은 프로젝트의 릴리스에서 받을 수 있습니다. 소스가 있다면 %0 명령으로 빌드하고 실행하세요.",
         &[Arg::Code(&"cargo xtask serve --kafka")],
     )
 }

@@ -22,7 +22,7 @@ pub fn size(lang: Lang, view: &MembersInside) -> String {
 pub fn tile(lang: Lang, tile: &Tile) -> String {
     let args = [Arg::Text(&tile.name), Arg::Text(&tile.reads.len()), Arg::Text(&tile.lag())];
     match tile {
-        tile if !tile.up => say(lang, "%0 has ended", "%0 종료됨", &args),
+        tile if !tile.up => say(lang, "%0 has stopped", "%0 종료됨", &args),
         tile if tile.reads.is_empty() => say(lang, "%0 has no partition", "%0|은 맡은 파티션이 없음", &args),
         tile if tile.grows() => say(lang, "%0, partitions: %1, lag %2 and growing", "%0: 파티션 %1개, 랙 %2, 늘어나는 중", &args),
         _ => say(lang, "%0, partitions: %1, lag %2", "%0: 파티션 %1개, 랙 %2", &args),
@@ -55,7 +55,7 @@ pub fn share(lang: Lang, partitions: usize, members: usize, is_short: bool) -> S
 pub fn keeps_up(lang: Lang, tile: &Tile) -> Rich {
     let seconds = LATELY / SECOND;
     let args = [Arg::Name(&tile.name), Arg::Text(&(tile.read / seconds)), Arg::Text(&(tile.arrived / seconds))];
-    say(lang, "%0 reads %1 record|s a second, %2 arrive.", "%0|은 초당 레코드 %1개를 읽고, %2개가 들어옵니다.", &args)
+    say(lang, "%0 reads %1 record|s a second, while %2 arrive.", "초당 레코드 %2개가 들어오고, %0|은 %1개를 읽습니다.", &args)
 }
 
 /// Work that was done twice, and why. `name` gives the name of a client.
@@ -67,23 +67,23 @@ pub fn again(lang: Lang, again: &Again, name: impl Fn(NodeId) -> Rc<str>) -> Ric
     if again.before == again.by {
         return say(
             lang,
-            "%0 read %1 at %2 and again at %4. Nothing of it was committed in between.",
-            "%0|이 %2에 읽은 %1|을 %4에 다시 읽었습니다. 그 사이에 커밋되지 않았습니다.",
+            "%0 read %1 at %2 and again at %4. The offset was not committed in between.",
+            "%0|이 %2에 읽은 %1|을 %4에 다시 읽었습니다. 그사이에 오프셋이 커밋되지 않았습니다.",
             &args,
         );
     }
     if !again.is_owner {
         return say(
             lang,
-            "%0 read %1 at %2, and %3 again at %4, because it did not know yet that it had lost the partition.",
+            "%0 read %1 at %2, and %3 read it again at %4, not knowing yet that it had lost the partition.",
             "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|은 파티션을 잃은 것을 아직 몰랐습니다.",
             &args,
         );
     }
     say(
         lang,
-        "%0 read %1 at %2, and %3 again at %4. Nothing of it was committed before %3 took over.",
-        "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|이 넘겨받기 전에 커밋되지 않았습니다.",
+        "%0 read %1 at %2, and %3 read it again at %4. The offset was not committed before %3 took over.",
+        "%0|이 %2에 읽은 %1|을 %3|이 %4에 다시 읽었습니다. %3|이 넘겨받기 전에 오프셋이 커밋되지 않았습니다.",
         &args,
     )
 }
@@ -99,17 +99,17 @@ pub fn summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
     let (en, ko) = match (idle, grows) {
         (0, 0) => (["**Every consumer has work, and keeps up.**", ""], ["**모든 컨슈머가 일하고 있고, 밀리지 않습니다.**", ""]),
         (0, _) => (
-            ["**%2 of %1 consumers can't keep up.**", "More arrives for them than they read."],
-            ["**컨슈머 %1개 중 %2개가 따라가지 못합니다.**", "읽는 것보다 많이 들어옵니다."],
+            ["**%2 of %1 consumers can't keep up.**", "Records arrive faster than they read them."],
+            ["**컨슈머 %1개 중 %2개가 따라가지 못합니다.**", "읽는 속도보다 레코드가 더 빨리 들어옵니다."],
         ),
         _ if most <= 1 => (
-            ["**%0 of %1 consumers have nothing to do.**", "A partition has one reader in a group, and there are only %3."],
+            ["**%0 of %1 consumers have nothing to do.**", "A partition has one reader in a group, and there are only %3 partition|s."],
             ["**컨슈머 %1개 중 %0개는 할 일이 없습니다.**", "한 그룹에서 파티션 하나는 컨슈머 하나만 읽는데, 파티션은 %3개뿐입니다."],
         ),
         _ => {
             let (why, ko_why) = match own {
                 Some(GroupProtocol::Classic(Assignor::Range)) if view.topics > 1 => (
-                    "`range` deals out every topic from the first member on, so the first ones get a share of each.",
+                    "`range` assigns each topic starting with the first member, so the first members get partitions of every topic.",
                     "`range`는 토픽마다 첫 멤버부터 나눠 주므로 앞쪽 멤버가 모든 토픽을 맡습니다.",
                 ),
                 _ => ("", ""),

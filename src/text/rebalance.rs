@@ -31,10 +31,10 @@ pub fn way_configs(protocol: GroupProtocol) -> String {
 pub fn waits(lang: Lang, waits: &Waits) -> String {
     match waits {
         Waits::Poll(name) => say(lang, "until %0 polls", "%0|이 poll()할 때까지", &[Arg::Text(name)]),
-        Waits::Session(name) => say(lang, "until the session of %0 ends", "%0의 세션이 끝날 때까지", &[Arg::Text(name)]),
+        Waits::Session(name) => say(lang, "until %0's session expires", "%0의 세션이 만료될 때까지", &[Arg::Text(name)]),
         Waits::Joins => say(lang, "until all have joined", "모두 다시 합류할 때까지", &[]),
-        Waits::Heartbeat(None) => say(lang, "until its new reader's heartbeat", "새 담당의 하트비트까지", &[]),
-        Waits::Heartbeat(Some(name)) => say(lang, "until the next heartbeat of %0", "%0의 다음 하트비트까지", &[Arg::Text(name)]),
+        Waits::Heartbeat(None) => say(lang, "until its new owner's heartbeat", "새로 맡을 멤버의 하트비트까지", &[]),
+        Waits::Heartbeat(Some(name)) => say(lang, "until %0's next heartbeat", "%0의 다음 하트비트까지", &[Arg::Text(name)]),
     }
     .text()
 }
@@ -50,7 +50,7 @@ pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &Bar, lasts: i64) ->
         }
         Bar::Unread(why) => {
             let args = [Arg::Text(&partitions), Arg::Text(&lasts)];
-            let unread = say(lang, "nobody reads %0 for %1", "%1 동안 아무도 %0|을 읽지 않음", &args).text();
+            let unread = say(lang, "no member reads %0 for %1", "%1 동안 %0|을 읽는 멤버가 없음", &args).text();
             format!("{unread}, {}", waits(lang, why))
         }
     }
@@ -60,7 +60,7 @@ pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &Bar, lasts: i64) ->
 pub fn member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
     let name = Arg::Name(&row.name);
     if row.ended.is_some() {
-        return say(lang, "%0 has ended", "%0 종료됨", &[name]).text();
+        return say(lang, "%0 has stopped", "%0 종료됨", &[name]).text();
     }
     if row.stopped > 0 {
         return say(lang, "%0 reads nothing for %1", "%0|은 %1 동안 아무것도 읽지 않음", &[name, Arg::Text(&span(lang, row.stopped))])
@@ -68,11 +68,12 @@ pub fn member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
     }
     match (row.joined, first_read) {
         (Some(_), Some(after)) => {
-            say(lang, "%0 joins, and reads after %1", "%0|은 합류하고 %1 뒤부터 읽음", &[name, Arg::Text(&span(lang, after))]).text()
+            say(lang, "%0 joins, and starts reading after %1", "%0|은 합류하고 %1 뒤부터 읽음", &[name, Arg::Text(&span(lang, after))])
+                .text()
         }
         (Some(_), None) => say(lang, "%0 joins, and reads nothing yet", "%0|은 합류했지만 아직 읽지 않음", &[name]).text(),
         (None, _) if row.lines.is_empty() => say(lang, "%0 has no partition", "%0|은 맡은 파티션이 없음", &[name]).text(),
-        (None, _) => say(lang, "%0 goes on reading", "%0|은 계속 읽음", &[name]).text(),
+        (None, _) => say(lang, "%0 keeps reading", "%0|은 계속 읽음", &[name]).text(),
     }
 }
 
@@ -145,7 +146,7 @@ pub fn verdict(lang: Lang, figures: &Figures) -> String {
 
 /// Members without a row of their own.
 pub fn other_members(lang: Lang, count: usize) -> String {
-    say(lang, "%0 others keep what they have", "다른 멤버 %0개는 그대로", &[Arg::Text(&count)]).text()
+    say(lang, "%0 others keep their partitions", "다른 멤버 %0개는 그대로", &[Arg::Text(&count)]).text()
 }
 
 /// Why there is no figure for a protocol. `progress` is in hundredths.
@@ -176,12 +177,12 @@ pub fn compared(lang: Lang, lived: &[Lived]) -> (Rich, Rich) {
         .filter(|one| !one.is_this_run && one.progress == 100 && one.stopped.is_none())
         .map(|one| {
             let args = [Arg::Text(&way(one.protocol)), Arg::Text(&unread(one)), Arg::Text(&twice(one))];
-            say(lang, "with %0 %1 and %2", "%0 %1, %2개", &args).text()
+            say(lang, "with %0, %1 and %2", "%0 %1, %2개", &args).text()
         })
         .collect();
     let because = match others.is_empty() {
         true => Rich::default(),
-        false => say(lang, "The same run: %0.", "같은 실행을 다른 방식으로: %0.", &[Arg::Text(&others.join(lang.pick(", ", " · ")))]),
+        false => say(lang, "The same run: %0.", "다른 방식으로 실행하면: %0.", &[Arg::Text(&others.join(lang.pick("; ", " · ")))]),
     };
     (headline, because)
 }

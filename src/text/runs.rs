@@ -27,22 +27,17 @@ pub fn from_incident(lang: Lang, time: i64) -> Rich {
 /// What somebody sees who opens a link.
 pub fn shared_run(lang: Lang, title: &str, at: &str) -> Rich {
     if title.is_empty() {
-        return say(
-            lang,
-            "A run that somebody shared with you, as it stood at %0.",
-            "공유받은 실행입니다. %0 시점에서 멈춰 있습니다.",
-            &[Arg::Text(&at)],
-        );
+        return say(lang, "A shared run, paused at %0.", "공유받은 실행입니다. %0 시점에서 멈춰 있습니다.", &[Arg::Text(&at)]);
     }
-    say(lang, "%0, as it stood at %1.", "%0: %1 시점에서 멈춰 있습니다.", &[Arg::Name(&title), Arg::Text(&at)])
+    say(lang, "%0, paused at %1.", "%0: %1 시점에서 멈춰 있습니다.", &[Arg::Name(&title), Arg::Text(&at)])
 }
 
 /// That the link of an instant is copied.
 pub fn copied(lang: Lang, at: &str) -> String {
-    say(lang, "The link to %0 is copied", "%0 시점의 링크를 복사했습니다", &[Arg::Text(&at)]).text()
+    say(lang, "Copied the link to %0", "%0 시점의 링크를 복사했습니다", &[Arg::Text(&at)]).text()
 }
 
 /// Why a scenario wasn't opened.
 pub fn run_refused(lang: Lang, line: usize, error: &LineError) -> Rich {
-    say(lang, "Not opened. Line %0: ", "열지 못했습니다. %0번째 줄: ", &[Arg::Text(&line)]).and(line_error(lang, error))
+    say(lang, "Could not open it. Line %0: ", "열지 못했습니다. %0번째 줄: ", &[Arg::Text(&line)]).and(line_error(lang, error))
 }

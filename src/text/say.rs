@@ -67,7 +67,7 @@ pub fn send_rate(lang: Lang, count: u32, per: i64) -> String {
 
 /// The same in full.
 pub fn still_leader(lang: Lang, list: &str) -> String {
-    say(lang, "the controller still has it as leader of %0", "컨트롤러는 아직 %0의 리더로 알고 있음", &[Arg::Text(&list)]).text()
+    say(lang, "the controller still lists it as leader of %0", "컨트롤러는 아직 %0의 리더로 알고 있음", &[Arg::Text(&list)]).text()
 }
 
 /// The accessible name of the power button.
@@ -129,7 +129,7 @@ pub fn lag_name(lang: Lang, lag: i64) -> String {
 
 /// Records of a group that has no members.
 pub fn unread(lang: Lang, records: i64) -> String {
-    say(lang, "%0 record|s wait", "레코드 %0개 대기", &[Arg::Text(&records)]).text()
+    say(lang, "%0 record|s waiting", "레코드 %0개 대기", &[Arg::Text(&records)]).text()
 }
 
 pub fn follower_fetching(lang: Lang, offset: i64) -> String {
@@ -181,7 +181,7 @@ pub fn verdict(lang: Lang, verdict: Verdict) -> &'static str {
 pub fn stored_twice(lang: Lang) -> Rich {
     say(
         lang,
-        "It is stored twice: its producer sent it again, and with `enable.idempotence=false` a leader can't tell.",
+        "It is stored twice: its producer sent it again, and with `enable.idempotence=false` the leader can't detect the duplicate.",
         "두 번 저장됐습니다. 프로듀서가 다시 보냈고, `enable.idempotence=false`면 리더가 중복을 알 수 없습니다.",
         &[],
     )
@@ -190,7 +190,7 @@ pub fn stored_twice(lang: Lang) -> Rich {
 /// Why nobody can see what a record holds.
 pub fn closed(lang: Lang, why: Closed) -> String {
     match why {
-        Closed::LeftOut => lang.pick("its text is not in this recording", "이 기록에는 내용이 없음").to_owned(),
+        Closed::LeftOut => lang.pick("its content is not in this recording", "이 기록에는 내용이 없음").to_owned(),
         Closed::Unreadable(Compression::None) => lang.pick("damaged", "손상됨").to_owned(),
         Closed::Unreadable(codec) => say(lang, "compressed with %0", "%0|으로 압축됨", &[Arg::Name(&codec.name())]).text(),
     }
@@ -235,37 +235,37 @@ pub fn broker_names(lang: Lang, brokers: &[i32]) -> String {
 pub fn metric_why(lang: Lang, metric: Metric) -> &'static str {
     let (en, ko) = match metric {
         Metric::UnderReplicatedPartitions => (
-            "Each broker counts the partitions it leads; here their sum. A leader without a process counts nothing.",
+            "Each broker counts the partitions that it leads, and this is the sum. A dead broker reports nothing.",
             "브로커마다 자신이 리더인 파티션만 셉니다. 여기에 표시된 값은 합계이며, 죽은 브로커는 세지 못합니다.",
         ),
         Metric::UnderMinIsrPartitionCount => (
-            "Each broker counts the partitions it leads; here their sum. Such a partition refuses acks=all.",
+            "Each broker counts the partitions that it leads, and this is the sum. Such a partition refuses acks=all.",
             "브로커마다 자신이 리더인 파티션만 셉니다. 여기에 표시된 값은 합계입니다. 이런 파티션은 acks=all 쓰기를 거부합니다.",
         ),
         Metric::OfflinePartitionsCount => (
-            "The controller counts partitions without a leader: one whose leader died is not offline before that broker is fenced.",
+            "The controller counts partitions without a leader. If a leader dies, its partition counts only once that broker is fenced.",
             "컨트롤러가 리더 없는 파티션을 셉니다. 리더가 죽어도 그 브로커가 차단되기 전까지는 오프라인이 아닙니다.",
         ),
         Metric::ActiveControllerCount => (
-            "Each controller counts itself; here their sum. It should be 1.",
+            "Each controller reports 1 if it is active, and this is the sum. It should be 1.",
             "컨트롤러마다 자신이 활성이면 1입니다. 여기에 표시된 합계는 1이어야 합니다.",
         ),
         Metric::FencedBrokerCount => {
             ("The controller counts registered brokers that are fenced.", "컨트롤러가 등록된 브로커 중 차단된 브로커를 셉니다.")
         }
         Metric::IsrShrinksPerSec => (
-            "Marked by leaders that shrink an ISR themselves. A fenced broker is taken out by the controller: that is not counted.",
+            "Counts how often leaders shrink an ISR. It does not count when the controller removes a fenced broker.",
             "리더가 직접 ISR을 줄인 횟수입니다. 컨트롤러가 차단한 브로커를 ISR에서 뺀 경우는 세지 않습니다.",
         ),
         Metric::IsrExpandsPerSec => {
-            ("Marked by leaders when the controller has accepted a larger ISR.", "컨트롤러가 ISR 확장을 승인하면 리더가 셉니다.")
+            ("Leaders count each ISR expansion that the controller accepts.", "컨트롤러가 ISR 확장을 승인하면 리더가 셉니다.")
         }
         Metric::UncleanLeaderElectionsPerSec => (
             "The controller counts elections of a leader outside ISR and ELR: acknowledged records may be lost.",
             "ISR과 ELR에 없는 복제본을 리더로 선출한 횟수를 컨트롤러가 셉니다. ack를 받은 레코드가 유실될 수 있습니다.",
         ),
         Metric::FailedProduceRequestsPerSec => (
-            "Leaders count appends they could not do, such as too few in sync. What clients are expected to meet, like NOT_LEADER_OR_FOLLOWER, is not counted.",
+            "Leaders count writes that failed, for example with too few replicas in sync. Routine errors such as NOT_LEADER_OR_FOLLOWER are not counted.",
             "ISR 부족 등으로 리더가 저장하지 못한 쓰기를 셉니다. NOT_LEADER_OR_FOLLOWER처럼 클라이언트가 흔히 겪는 오류는 세지 않습니다.",
         ),
         Metric::MessagesInPerSec => ("Leaders count the records they append.", "리더가 로그에 저장한 레코드를 셉니다."),
@@ -298,7 +298,7 @@ pub fn controllers_compared(lang: Lang) -> [(&'static str, [&'static str; 2]); 4
             ],
         ),
         (
-            lang.pick("Keeps who leads what", "누가 리더인지 저장하는 곳"),
+            lang.pick("Stores which broker leads each partition", "누가 리더인지 저장하는 곳"),
             [
                 lang.pick("ZooKeeper's nodes", "ZooKeeper의 노드"),
                 lang.pick("the controllers' metadata log, which every broker reads", "컨트롤러의 메타데이터 로그. 모든 브로커가 읽음"),
@@ -316,7 +316,7 @@ pub fn seconds_left(lang: Lang, us: i64) -> String {
 pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str) -> Rich {
     say(
         lang,
-        "Sessions are looked at every %3: unless it is heard of, %0 is fenced between %1 and %2.",
+        "Sessions are checked every %3. Unless a heartbeat arrives, %0 is fenced between %1 and %2.",
         "세션은 %3마다 확인합니다. 하트비트가 없으면 %0|은 %1에서 %2 사이에 차단됩니다.",
         &[Arg::Broker(broker), Arg::Text(&from), Arg::Text(&to), Arg::Text(&every)],
     )
@@ -326,7 +326,7 @@ pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str
 pub fn asked(lang: Lang, line: &str) -> (Rich, Rich) {
     explain(
         lang,
-        ["You asked for %0.", "Time is paused: what follows from it comes when you press Play."],
+        ["You asked for %0.", "Time is paused. Press Play to see what happens."],
         ["%0|을 요청했습니다.", "시간이 멈춰 있습니다. 재생을 누르면 그 결과가 나타납니다."],
         &[Arg::Code(&line)],
     )

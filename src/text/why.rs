@@ -52,7 +52,7 @@ fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
         && let Some(acks) = acks
     {
         let args = [Arg::Code(key), Arg::Code(&format!("acks={acks}"))];
-        return say(lang, "send key %0 with %1", "키가 %0인 레코드를 %1|로 보냄", &args);
+        return say(lang, "send a record with key %0 and %1", "키가 %0인 레코드를 %1|로 보냄", &args);
     }
     // Other commands begin with a verb: "You kill 1". These may stand where they take effect, long after they were given.
     let (en, ko) =
@@ -65,7 +65,7 @@ fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Ri
     match fact {
         Fact::LeaderElected { .. } if !moment.passed_over.is_empty() => Some(say(
             lang,
-            ". With ISR and ELR empty, only the last leader may lead. What %0 has in its log doesn't count, because the controller can't see it",
+            ". With ISR and ELR empty, only the last leader may lead. The controller can't see what is in the log of %0",
             ". ISR과 ELR이 비어 있어 마지막 리더만 리더가 될 수 있음. %0의 로그에 무엇이 있는지 컨트롤러는 모름",
             &[Arg::Name(&broker_names(lang, &moment.passed_over))],
         )),
@@ -91,7 +91,7 @@ fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Ri
 fn in_its_log(lang: Lang, world: &World, entry: &Entry) -> Option<Rich> {
     let Fact::RequestFailed { error: Some(ErrorCode::NetworkException), .. } = entry.fact else { return None };
     let name = world.outside_client(entry.node)?.library.as_ref()?.broken_connection()?;
-    Some(say(lang, ": its log says %0", ": 로그에는 %0|로 남음", &[Arg::Code(&name)]))
+    Some(say(lang, ": its own log shows %0", ": 로그에는 %0|로 남음", &[Arg::Code(&name)]))
 }
 
 fn voice_of(world: &World, node: NodeId) -> Voice {
@@ -107,33 +107,31 @@ fn voice_of(world: &World, node: NodeId) -> Voice {
 fn timer_words(lang: Lang, timer: Timer) -> &'static str {
     let (en, ko) = match timer {
         Timer::Broker(BrokerTimer::Lifecycle(_)) => ("sends its next heartbeat", "다음 하트비트를 보냄"),
-        Timer::Broker(BrokerTimer::RegistrationDeadline) => ("has waited long enough to be registered", "등록 대기 시간이 끝남"),
+        Timer::Broker(BrokerTimer::RegistrationDeadline) => ("times out waiting to be registered", "등록 대기 시간이 끝남"),
         Timer::Broker(BrokerTimer::ShutdownDeadline) | Timer::Controller(ControllerTimer::Exit) => {
-            ("has waited long enough to stop", "종료 대기 시간이 끝남")
+            ("reaches its shutdown deadline", "종료 대기 시간이 끝남")
         }
         Timer::Broker(BrokerTimer::RequestsDue) | Timer::Controller(ControllerTimer::FetchDue(_)) => {
-            ("has let a request wait as long as it may", "요청의 최대 대기 시간이 끝남")
+            ("reaches the longest wait for a request", "요청의 최대 대기 시간이 끝남")
         }
         Timer::Broker(BrokerTimer::IsrCheck) => ("looks for followers that fell behind", "뒤처진 팔로워가 있는지 확인"),
         Timer::Broker(BrokerTimer::HighWatermarkCheckpoint | BrokerTimer::Flush) => {
-            ("writes to its disk, as it regularly does", "주기적으로 디스크에 기록")
+            ("does its periodic write to disk", "주기적으로 디스크에 기록")
         }
-        Timer::Broker(BrokerTimer::Write) => ("has finished a write to its slow disk", "느린 디스크에 쓰기를 마침"),
+        Timer::Broker(BrokerTimer::Write) => ("finishes a write to its slow disk", "느린 디스크에 쓰기를 마침"),
         Timer::Broker(BrokerTimer::Group(GroupTimer::Session { .. })) => {
             ("looks for members whose session timed out", "세션이 만료된 멤버가 있는지 확인")
         }
-        Timer::Broker(BrokerTimer::Group(GroupTimer::Join { .. })) => {
-            ("has given members enough time to join", "멤버의 참여 대기 시간이 끝남")
-        }
+        Timer::Broker(BrokerTimer::Group(GroupTimer::Join { .. })) => ("stops waiting for members to join", "멤버의 합류 대기 시간이 끝남"),
         Timer::Broker(BrokerTimer::Group(GroupTimer::Sync { .. })) => {
-            ("has given members enough time to sync", "멤버의 동기화 대기 시간이 끝남")
+            ("stops waiting for members to sync", "멤버의 동기화 대기 시간이 끝남")
         }
         Timer::Broker(BrokerTimer::Group(GroupTimer::OffsetRetention)) => ("looks for offsets that expired", "만료된 오프셋이 있는지 확인"),
         Timer::Broker(BrokerTimer::Share) => ("looks for locks and sessions that timed out", "만료된 잠금과 세션이 있는지 확인"),
         Timer::Broker(BrokerTimer::Zk(ZkTimer::Balance(_))) | Timer::Controller(ControllerTimer::ElectPreferred(_)) => {
             ("looks for leaders that are not the preferred ones", "선호 리더가 아닌 리더가 있는지 확인")
         }
-        Timer::Broker(BrokerTimer::Zk(ZkTimer::End)) => ("ends", "종료"),
+        Timer::Broker(BrokerTimer::Zk(ZkTimer::End)) => ("exits", "종료"),
         Timer::Controller(ControllerTimer::FenceStaleBroker(_)) | Timer::ZooKeeper(ZooKeeperTimer::Expire) => {
             ("looks for sessions that timed out", "만료된 세션이 있는지 확인")
         }
@@ -141,11 +139,11 @@ fn timer_words(lang: Lang, timer: Timer) -> &'static str {
             ("looks for partitions without a leader", "리더가 없는 파티션이 있는지 확인")
         }
         Timer::Controller(ControllerTimer::Quorum(_)) => {
-            ("has heard from no active controller for too long", "활성 컨트롤러의 소식이 너무 오래 없음")
+            ("has not heard from an active controller for too long", "활성 컨트롤러의 응답이 오랫동안 없음")
         }
         Timer::ZooKeeper(ZooKeeperTimer::PingDue(_)) => ("answers a ping", "ping에 응답"),
-        Timer::Producer(_) => ("sends what is due", "보낼 때가 된 것을 보냄"),
-        Timer::Consumer(_) => ("polls", "폴링"),
+        Timer::Producer(_) => ("sends the requests that are due", "대기 중이던 요청을 보냄"),
+        Timer::Consumer(_) => ("polls", "poll 호출"),
         Timer::Admin(_) | Timer::Broker(_) | Timer::Controller(ControllerTimer::BeginQuorumEpoch(_) | ControllerTimer::Fetch(_)) => {
             ("tries again after a pause", "잠시 뒤 다시 시도")
         }

@@ -738,7 +738,7 @@ words! {
     Reading "Reading" "읽는 중",
     Cancel "Cancel" "취소",
     AnotherLog "Another log" "다른 로그",
-    WhatHurt "What hurt" "장애 보고서",
+    WhatHurt "Incident report" "장애 보고서",
     CopyMarkdown "Copy as Markdown" "Markdown으로 복사",
     NeutralNames "neutral names" "이름 가리기",
     WhatHappened "What happened" "일어난 일",

@@ -19,7 +19,7 @@ fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
     ensure(all(0) != "none" && all(1) == "none" && all(2) == "none", || format!("members that stopped: {stopped}"))?;
     // Each member has one sentence, and the arrow keys walk through the bars.
     let names = browser.names("all('listitem', '', all('region', '', section('group g'))[0])")?;
-    ensure(names.iter().any(|name| name.starts_with("c4 joins, and reads after")), || format!("the rows are called {names:?}"))?;
+    ensure(names.iter().any(|name| name.starts_with("c4 joins, and starts reading after")), || format!("the rows are called {names:?}"))?;
     browser.js("document.querySelector('[data-roam][tabindex=\"0\"]').focus()")?;
     let first = browser.js("return document.activeElement.getAttribute('aria-label')")?;
     browser.press(&[super::key::DOWN])?;

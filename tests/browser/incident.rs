@@ -41,16 +41,16 @@ fn an_outage_is_told_explained_and_gone_on_from() -> Outcome {
     // Why: an engineer has minutes to say why `orders` was offline, and whether anything was lost.
     let (browser, _site) = open_paused()?;
     drop_log(&browser, "lost-orders")?;
-    let report = text(&browser, "What hurt")?;
+    let report = text(&browser, "Incident report")?;
     for said in ["partition may have lost", "07:11:38.262 to 07:12:05.314", "partitions were without a leader", "27.8 s"] {
         ensure(report.contains(said), || format!("no `{said}` in {report}"))?;
     }
     // The first line leads to the election, and "Why?" names who ordered it.
-    browser.click("one('button', '', one('listitem', '', section('What hurt')))")?;
+    browser.click("one('button', '', one('listitem', '', section('Incident report')))")?;
     browser.wait_for("return one('timer').textContent.startsWith('07:12:24.731')")?;
     browser.press(&["w"])?;
     let why = text(&browser, "partition")?;
-    ensure(why.contains("orders-0") && why.contains("Somebody orders an unclean election"), || why.clone())?;
+    ensure(why.contains("orders-0") && why.contains("An unclean election is started manually"), || why.clone())?;
     // The simulation has the leader of that instant, and the brokers that were away.
     browser.click("one('button', 'Go on from here')")?;
     browser.wait_for("return hits('b').length > 0 && playground.state().topics.orders?.length === 3")?;

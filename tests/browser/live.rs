@@ -100,7 +100,7 @@ fn a_cluster_that_was_started_anew_is_followed_again() -> Outcome {
     browser.js("playground.apply('kill 2')")?;
     browser.wait_for("return !playground.state().brokers[2].running")?;
     drop(cluster);
-    browser.wait_for(&format!("return {BAR}.includes(\"doesn't answer\")"))?;
+    browser.wait_for(&format!("return {BAR}.includes(\"is not responding\")"))?;
     let _again = Cluster::start_with(&["--page", &port])?;
     browser.wait_for("return playground.state().brokers[2].running")?;
     browser.wait_for(&format!("return {BAR} === ''")).map(|_| ())

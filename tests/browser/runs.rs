@@ -187,7 +187,7 @@ fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> Outcome 
     browser.click("one('button', 'checkout-service')")?;
     browser.wait_for("return !!one('heading', 'Why does no ack come?', one('region', 'Selected'))")?;
     let chain = browser.js(super::CHAIN)?.to_string();
-    for reason in ["You kill 1", "its log says NETWORK_EXCEPTION"] {
+    for reason in ["You kill 1", "its own log shows NETWORK_EXCEPTION"] {
         ensure(chain.contains(reason), || format!("{reason:?} is missing in {chain}"))?;
     }
     let before = browser.js("return playground.state().end")?;
@@ -275,7 +275,7 @@ fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
     other.go(link)?;
     other.wait_for(STANDS)?;
     for _ in 0..2 {
-        other.wait_for("return !!one('alert', 'Mine, as it stood at 0:')")?;
+        other.wait_for("return !!one('alert', 'Mine, paused at 0:')")?;
         other.click("one('button', 'Play', one('alert'))")?;
         other.wait_for("return playground.state().playing && !one('alert')")?;
         other.js_with("location.hash = arguments[0]", &[json!(&link[link.find('#').unwrap_or(0)..])])?;

@@ -140,7 +140,7 @@ impl Serve {
 fn span(text: &str) -> Result<Micros, String> {
     match Command::parse(&format!("wait {text}")) {
         Ok(Command::Wait { duration }) if duration > 0 => Ok(duration),
-        _ => Err("expected a time with its unit, as 10m".to_owned()),
+        _ => Err("expected a duration with its unit, such as 10m".to_owned()),
     }
 }
 
