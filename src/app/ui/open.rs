@@ -48,10 +48,10 @@ impl Open {
         }
     }
 
-    /// Whether the rail has nothing to show, so that the scene gets its room.
+    /// Whether the rail has nothing to show, so that the scene gets its room. A question stands under the scene, and opens the rail only for more.
     pub(crate) fn is_folded(&self) -> bool {
         let has_note = matches!(self.main, MainView::Keys | MainView::InOut);
-        self.page == RailPage::None && self.sheet == Sheet::Peek && !self.has_events && !has_note
+        matches!(self.page, RailPage::None | RailPage::Question) && self.sheet == Sheet::Peek && !self.has_events && !has_note
     }
 
     /// Whether the list of events is unfolded, and not in a drawer that is shut.

@@ -85,8 +85,9 @@ impl QuestionsState {
         match turn {
             Some(QuestionEvent::Decided { outcome, is_judged }) => {
                 screen.open.page(RailPage::Question);
-                if screen.run.scene.layout.fold != Fold::Wide {
-                    // The reason stands over the sheet.
+                let has_trials = self.asked.as_ref().is_some_and(|asked| !asked.question.axes().is_empty());
+                if !has_trials || screen.run.scene.layout.fold != Fold::Wide {
+                    // The answer stands under the scene. The rail opens by itself only for "Try it", and only where it covers nothing.
                     screen.open.sheet = Sheet::Peek;
                 }
                 screen.run.moved();
@@ -114,7 +115,7 @@ impl QuestionsState {
         turn.is_some()
     }
 
-    /// The open question asks. Where the rail is a drawer, it stays closed, so that it covers no answer.
+    /// The open question asks. The rail stays closed, so that it covers no answer.
     fn asks(&self, screen: &mut Screen) {
         screen.open.main = MainView::Cluster;
         screen.open.page(RailPage::Question);

@@ -119,7 +119,7 @@ fn links(ui: &Ui, view: &AskedView) -> Html {
             if view.phase == Phase::Asks && !view.options.is_empty() {
                 { link(None, Word::WithoutGuess, Act::Time(Time::Toggle)) }
             }
-            if view.phase == Phase::Decided && view.number > 0 {
+            if view.number > 0 && (view.phase == Phase::Decided || view.phase == Phase::Asks && !view.steps.is_empty()) {
                 { link(Some("question-more"), Word::LookCloser, Act::Sheet(Sheet::Half)) }
             }
             if view.phase != Phase::Decided || view.has_next {
