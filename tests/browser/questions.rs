@@ -264,6 +264,7 @@ fn other_values_are_tried_by_keyboard() -> Outcome {
     ensure(names == ["all, 5ms: kept"], || format!("the arrow keys lead to {names:?}"))?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("return document.activeElement.matches('aside td [aria-pressed=true]') && one('combobox', 'acks').value === 'all'")?;
+    browser.wait_for("return !!one('button', 'Next question')")?;
     browser.press(&[key::LEFT, "\u{e013}", key::ENTER])?;
     browser.wait_for(TOLD).map(|_| ())
 }

@@ -87,7 +87,7 @@ impl QuestionsState {
                 screen.open.page(RailPage::Question);
                 let has_trials = self.asked.as_ref().is_some_and(|asked| !asked.question.axes().is_empty());
                 if !has_trials || screen.run.scene.layout.fold != Fold::Wide {
-                    // The answer stands under the scene. The rail opens by itself only for "Try it", and only where it covers nothing.
+                    // The answer stands under the scene. The rail opens by itself only for "Try it", and only beside the scene.
                     screen.open.sheet = Sheet::Peek;
                 }
                 screen.run.moved();

@@ -96,7 +96,7 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
 }
 
 /// Asks the question again, or the next one.
-fn onward(ui: &Ui, has_next: bool) -> Html {
+pub(super) fn onward(ui: &Ui, has_next: bool) -> Html {
     let again = ui.say(Word::AskAgain);
     let (next, act) = if has_next { (Word::NextQuestion, Questions::Next) } else { (Word::BackToMyRun, Questions::Leave) };
     html! {

@@ -1,6 +1,7 @@
 //! The open question in the rail: the story up to where it asks; then other values to try, and the steps that led to the outcome.
 
 use super::Phase;
+use super::foot::onward;
 use super::trials::{TrialsView, trials};
 use crate::app::act::{Act, Questions};
 use crate::app::stage::why::{Line, row};
@@ -84,6 +85,10 @@ fn experiments(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
                     <summary>{ ui.say(Word::StepByStep) }</summary>
                     <ol class="chain" aria-label={ui.say(Word::StepByStep)}>{ for why.iter().enumerate().map(|line| row(ui, line)) }</ol>
                 </details>
+            }
+            // Under a run of "Try it" stands its caption, not the question with its buttons.
+            if !view.is_own_run {
+                { onward(ui, view.has_next) }
             }
         </>
     }
