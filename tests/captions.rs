@@ -8,9 +8,10 @@ use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::registration::PartitionRegistration;
 use kafka_playground::kafka::record::{Record, RecordBatch, RecordId, Records, TopicPartition};
 use kafka_playground::lab::Lab;
-use kafka_playground::scene::caption::{Narrator, Reading};
-use kafka_playground::scene::flight::flights;
+use kafka_playground::lab::player::Player;
+use kafka_playground::scene::director::Director;
 use kafka_playground::scene::memory::Memory;
+use kafka_playground::scene::narrator::{Narrator, Reading};
 use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::sim::rng::Rng;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
@@ -26,7 +27,7 @@ const RUNS: u64 = 1_000;
 const STEPS: u64 = 500;
 
 /// Phrases of sentences that only come up when nothing has happened for a while. With so many faults there may be no run that says them.
-const RARE: &[&str] = &[" acknowledged records are lost, among", " no longer leads it", " under-replicated"];
+const RARE: &[&str] = &[" acknowledged records are lost, among", " no longer leads ", " under-replicated"];
 
 /// What a user could know who saw every log, and every response that producers got.
 #[derive(Clone, Default)]
@@ -211,7 +212,7 @@ impl Witness {
         let missing = self.missing.values().map(BTreeMap::len).sum::<usize>();
         let says = |phrase: &str| said.contains(phrase);
         let mut claims = vec![
-            ("All is in sync", under_replicated == 0),
+            ("Every replica is in sync", under_replicated == 0),
             (" under-replicated", under_replicated == count.unwrap_or(1)),
             (" acknowledged records are lost, among", Some(missing) == count),
             ("program gets no ack", self.no_ack_since.is_some_and(|since| world.now - since >= SECOND)),
@@ -229,10 +230,11 @@ impl Witness {
             let acknowledged = self.acknowledged.get(partition).into_iter().flatten();
             let has_all = |id: &i32| acknowledged.clone().all(|(record, offset)| has(world, *id, partition, *record, *offset));
             claims.extend([
-                (" now leads ", leads(brokers.first())),
+                (" chose ", leads(brokers.first())),
                 (" leads now", leads(brokers.last())),
-                (" its leader", brokers.last() == Some(&known.leader)),
-                (" no longer leads it", brokers.last() != Some(&known.leader)),
+                (", the leader of ", says("gets no ack") || brokers.first() == Some(&known.leader)),
+                (" from the leader, ", leads(brokers.last())),
+                (" no longer leads ", brokers.last() != Some(&known.leader)),
                 (" has no leader", known.leader < 0),
                 ("No replica that is sure", !may_lead.clone().any(has_all)),
                 ("Nothing acknowledged was lost", gone.is_empty()),
@@ -242,11 +244,11 @@ impl Witness {
                 (" are gone, from", Some(gone.len()) == count && *offset == gone.iter().min().copied()),
                 (" is lost, though", self.missing.get(partition).is_some_and(|m| m.values().any(|at| Some(*at) == *offset))),
                 ("It was not in sync", !election.was_in_sync),
-                ("that may lead", election.came_first && says(&format!("list of replicas, {},", ids(&known.replicas)))),
+                ("that may lead", election.came_first && says(&format!("Of the replicas {},", ids(&known.replicas)))),
                 (" may not lead:", brokers.iter().all(|id| is_active(world, *id) && !known.isr.contains(id) && !known.elr.contains(id))),
                 (" still listed as leader of", brokers.first() == Some(&known.leader)),
                 ("there is only", brokers.iter().all(|id| known.isr.contains(id)) && brokers.len() == known.isr.len()),
-                ("without a heartbeat", election.expired.is_some() && election.expired == brokers.get(1).copied()),
+                (" sent no heartbeat", election.expired.is_some() && election.expired == brokers.get(1).copied()),
                 (" left the ISR", !left.iter().any(|id| known.isr.contains(id))),
                 (" in the ISR of ", brokers.iter().all(|id| known.isr.contains(id))),
                 ("In sync", says(&format!(": {}.", ids(&in_sync))) || says(&format!("In sync are {} now", ids(&in_sync)))),
@@ -318,14 +320,16 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
     let clusters: Vec<Lab> = CLUSTERS.iter().map(|cluster| opened(*cluster)).collect();
     let (mut heard, mut false_ones) = (BTreeMap::new(), Vec::new());
     for seed in seeds {
-        let (mut lab, mut witness) = (clusters[seed as usize % clusters.len()].clone(), Witness::default());
+        let (mut player, mut witness) = (Player::of(clusters[seed as usize % clusters.len()].clone()), Witness::default());
+        let (lab, mut director) = (&player.lab, Director::default());
         let mut rng = Rng::stream(seed, "captions");
-        witness.follow(&lab);
+        witness.follow(lab);
         let (mut memory, mut narrator, mut script) = (Memory::default(), Narrator::default(), String::new());
         let (begun, mut next) = (lab.world().step, 0);
         // Every other cluster has a stock client, too.
         let (mut program, has_program) = (Program::default(), (seed / CLUSTERS.len() as u64).is_multiple_of(2));
-        while lab.world().step < begun + STEPS {
+        while player.lab.world().step < begun + STEPS {
+            let lab = &mut player.lab;
             if lab.world().step >= begun + next {
                 let line = fault(&mut rng);
                 if lab.apply(&Command::parse_line(&line).expect("reads").expect("a command")).is_ok() {
@@ -334,7 +338,7 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
                 next += 10 + rng.below(150);
             }
             if has_program && lab.world().step % 40 == 0 {
-                program.send(&mut lab);
+                program.send(lab);
             }
             let before = lab.happened();
             if !lab.step() {
@@ -344,17 +348,14 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
             if lab.happened() == before && lab.world().step % 8 != 0 {
                 continue;
             }
-            witness.follow(&lab);
+            witness.follow(lab);
             memory.follow(lab.facts());
-            let world = lab.world();
-            let cluster = view(world, &memory, &ViewOptions::default());
-            let latest = lab.all_facts().range(..lab.happened()).rev();
-            // A caption stands for 20 to 60 looks, as long as it is true.
+            let cluster = view(lab.world(), &memory, &ViewOptions::default());
+            // A caption stands for 20 to 60 looks, as long as it is true. The test moves the clock itself.
             let reading = |_: &_| Reading { headline: 400_000, whole: 1_200_000 };
-            // Time runs slower while there is something to see.
-            let rate = if lab.world().step / 50 % 2 == 0 { 20_000 } else { 2_000_000 };
-            let (headline, because) =
-                text::caption(Lang::En, narrator.say(world, (&cluster, &flights(world)), latest, (rate, 20_000), &reading));
+            narrator.play(&mut player, &mut director, Some(0), 20_000);
+            let (headline, because) = text::caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);
+            let world = player.lab.world();
             let said = format!("{} {}", headline.text(), because.text());
             let lost: usize = witness.missing.values().map(BTreeMap::len).sum();
             let counter =

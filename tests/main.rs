@@ -17,6 +17,7 @@ mod inside_groups;
 mod invariants;
 mod layout;
 mod links;
+mod narration;
 mod network;
 mod outside;
 mod outside_cards;

@@ -7,9 +7,8 @@ use kafka_playground::kafka::clients::library::Library;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{Question, why};
-use kafka_playground::scene::caption::{Narrator, Reading};
+use kafka_playground::scene::caption::of_instant;
 use kafka_playground::scene::compose::NodeIndex;
-use kafka_playground::scene::flight::flights;
 use kafka_playground::scene::layout::End;
 use kafka_playground::scene::memory::Memory;
 use kafka_playground::scene::read::{ViewOptions, view};
@@ -88,11 +87,9 @@ fn a_missing_ack_leads_to_the_broker_that_was_killed() {
     for reason in ["kill 1", "loses its connection before Produce to orders-0 is answered: its own log shows NETWORK_EXCEPTION"] {
         assert!(told.iter().any(|said| said.contains(reason)), "{reason} in {told:#?}");
     }
-    // The kill has been told of already.
-    let nothing_new = std::iter::empty();
-    let caption = Narrator::default().say(lab.world(), (&cluster, &[]), nothing_new, (1_000_000, SECOND), &|_| Reading::default()).clone();
+    let caption = of_instant(lab.world(), &cluster, &|_| true);
     assert_eq!(caption.question(), Some(Question::Ack(checkout)), "{caption:?}");
-    let (headline, because) = text::caption(Lang::En, &caption);
+    let (headline, because) = text::caption(Lang::En, &caption, true);
     assert_eq!(headline.text(), "broker-1 is down, and checkout-service gets no ack.");
     assert!(because.text().contains("writes wait for broker-1"), "{}", because.text());
 
@@ -174,11 +171,8 @@ fn a_healed_link_says_when_the_lost_request_arrives() {
     server.give("heal");
     server.run(SECOND);
     let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
-    let flights = flights(&server.world);
-    let caption = Narrator::default()
-        .say(&server.world, (&cluster, &flights), std::iter::empty(), (1_000_000, SECOND), &|_| Reading::default())
-        .clone();
-    let (headline, because) = text::caption(Lang::En, &caption);
+    let caption = of_instant(&server.world, &cluster, &|_| true);
+    let (headline, because) = text::caption(Lang::En, &caption, true);
     assert_eq!(headline.text(), "checkout gets no ack.");
     let because = because.text();
     let arrives = because.strip_prefix("Packets between checkout and broker-1, the leader of orders-0, were lost. ");

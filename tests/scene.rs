@@ -1,17 +1,20 @@
 //! The picture: what stands is the cluster's state, and what flies is what the network carries.
 
+use crate::narration::Screen;
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::group::state::GroupState;
 use kafka_playground::kafka::record::{TopicPartition, is_internal};
 use kafka_playground::lab::player::Player;
-use kafka_playground::scene::caption::{Caption, Narrator, Reading};
+use kafka_playground::scene::caption::{Caption, of_instant};
 use kafka_playground::scene::compose::{Composer, DisplayList, Draw, Kind, NodeIndex, Picture};
 use kafka_playground::scene::control::{control, fenced_next};
 use kafka_playground::scene::director::{Director, Reason};
 use kafka_playground::scene::flight::{FlightView, Payload, flights};
+use kafka_playground::scene::journey::Step;
 use kafka_playground::scene::layout::{Counts, Fold, Layout, Plan, Rect};
 use kafka_playground::scene::memory::Memory;
 use kafka_playground::scene::metrics::{Metric, Metrics};
+use kafka_playground::scene::narrator::{Narrator, Reading};
 use kafka_playground::scene::path::{Path, Point};
 use kafka_playground::scene::read::{ViewOptions, view};
 use kafka_playground::scene::timeline::{Chronicle, Mark, TimelineInput};
@@ -48,6 +51,13 @@ impl Page {
         let lab = &self.player.lab;
         self.memory.follow(lab.facts());
         view(lab.world(), &self.memory, &ViewOptions::default())
+    }
+
+    /// The caption after a jump to the playhead, while time is paused.
+    fn caption(&mut self) -> Caption {
+        let view = self.view();
+        self.player.playing = false;
+        Narrator::default().refresh(&self.player, &view, &|_| Reading::default())
     }
 
     fn picture(&mut self, fold: Fold, hidden: &[Kind]) -> (DisplayList, Vec<FlightView>, Layout) {
@@ -197,9 +207,7 @@ fn zookeeper_takes_the_place_of_the_quorum() {
         between.extend(
             flights.iter().filter(|f| f.to == NodeId(-2) || f.from.0 == marked[0]).map(|f| f.payload.clone()).map(|c| format!("{c:?}")),
         );
-        let lab = &page.player.lab;
-        let facts = lab.all_facts().range(..lab.happened()).rev();
-        let said = Narrator::default().say(lab.world(), (&view, &flights), facts, (10_000, 0), &|_| Reading::default()).clone();
+        let said = page.caption();
         told.insert(format!("{said:?}").split([' ', '{']).next().unwrap_or_default().to_string());
     }
     assert!(marked.len() == 2 && marked[0] == 3, "the controller must move to another broker: {marked:?}");
@@ -476,7 +484,7 @@ fn records_that_nobody_reads_are_not_all_in_sync() {
         ))
         .expect("the scenario");
         let view = view(player.lab.world(), &Memory::default(), &ViewOptions::default());
-        Narrator::default().say(player.lab.world(), (&view, &[]), [].into_iter(), (10_000, 0), &|_| Reading::default()).clone()
+        of_instant(player.lab.world(), &view, &|_| false)
     };
     assert!(matches!(said(40), Caption::Unread { records: 500.., busy: Some(_), .. }), "{:?}", said(40));
     assert!(matches!(said(60), Caption::Behind { records: 500.., .. }), "{:?}", said(60));
@@ -487,13 +495,9 @@ fn the_caption_follows_the_events() {
     let mut page = Page::open(OPENING);
     let mut told = BTreeSet::new();
     let mut tell = |page: &mut Page| {
-        let view = page.view();
-        let lab = &page.player.lab;
-        let flights = flights(lab.world());
-        let facts = lab.all_facts().range(..lab.happened()).rev();
-        let said = Narrator::default().say(lab.world(), (&view, &flights), facts, (10_000, 0), &|_| Reading::default()).clone();
-        told.insert(match said {
-            Caption::Copying { waits, followers, .. } => format!("copying to {followers:?} for {waits:?}"),
+        told.insert(match page.caption() {
+            Caption::Record(journey) if matches!(journey.step, Step::Copying { .. }) => format!("{:?}", journey.step),
+            Caption::Record(journey) => format!("{:?}", journey.step).split(' ').next().unwrap_or_default().to_string(),
             Caption::Elected { from, failover: Some(failover), .. } => format!("elected after {from} lost {}", failover.lost),
             other => format!("{other:?}").split([' ', '{']).next().unwrap_or_default().to_string(),
         });
@@ -505,43 +509,21 @@ fn the_caption_follows_the_events() {
         page.player.lab.step();
         tell(&mut page);
     }
-    for expected in ["Sending", "copying to [1, 3] for Some(\"p1\")", "Reading", "Quiet", "Unnoticed", "elected after 1 lost 0"] {
+    for expected in
+        ["Sending", "Copying { leader: 2, only: None, waits: false }", "Reading", "Streaming", "Unnoticed", "elected after 1 lost 0"]
+    {
         assert!(told.contains(expected), "{expected} is missing from {told:?}");
     }
-}
-
-/// Plays on as the page does: the director drives the run frame by frame, ten times a second the narrator chooses a caption, and time slows down
-/// while one is read. Gives the captions with how long each was on screen, and whether it was true to the end.
-fn tell(page: &mut Page, director: &mut Director, narrator: &mut Narrator, seconds: i64, lang: Lang) -> Vec<(Caption, i64)> {
-    const FRAME: i64 = 20_000;
-    let mut told: Vec<(Caption, i64)> = Vec::new();
-    for frame in 0..seconds * SECOND / FRAME {
-        let pace = director.drive(&mut page.player, FRAME);
-        if frame % 5 == 0 {
-            let view = page.view();
-            let lab = &page.player.lab;
-            let facts = lab.all_facts().range(..lab.happened()).rev();
-            let reading = |caption: &Caption| caption_time(lang, caption);
-            let said = narrator.say(lab.world(), (&view, &flights(lab.world())), facts, (pace.rate, 5 * FRAME), &reading).clone();
-            director.is_reading = narrator.needs_time();
-            match told.last_mut().filter(|(last, _)| std::mem::discriminant(last) == std::mem::discriminant(&said)) {
-                Some((last, shown)) => (*last, *shown) = (said, *shown + 5 * FRAME),
-                None => told.push((said, 5 * FRAME)),
-            }
-        }
-    }
-    told
 }
 
 #[test]
 fn a_first_fail_over_can_be_read_to_its_end() {
     // Why: the sentences that explain a fail-over stood for half a second, between others that flickered, and "Why?" could not be clicked.
     for lang in [Lang::En, Lang::Ko] {
-        let mut page = Page::open(OPENING);
-        let (mut director, mut narrator) = (Director::default(), Narrator::default());
-        tell(&mut page, &mut director, &mut narrator, 10, lang);
-        page.player.line("kill 2").expect("a line");
-        let told = tell(&mut page, &mut director, &mut narrator, 60, lang);
+        let mut page = Screen::opening();
+        page.lang = lang;
+        page.press("kill 2");
+        let told = page.watch(30);
         let stood = |is_it: fn(&Caption) -> bool| {
             let (caption, shown) = told.iter().find(|(caption, _)| is_it(caption)).unwrap_or_else(|| panic!("missing in {told:#?}"));
             (*shown, caption_time(lang, caption).whole)
@@ -552,11 +534,14 @@ fn a_first_fail_over_can_be_read_to_its_end() {
         ] {
             assert!(shown >= needed, "{lang:?}: {} ms of {} ms", shown / 1_000, needed / 1_000);
         }
-        let flashes: Vec<_> = told.iter().rev().skip(1).filter(|(_, shown)| *shown < SECOND / 2).collect();
+        let flashes = told.iter().rev().skip(1).filter(|(_, shown)| *shown < SECOND / 2);
+        // An election is told again once its outcome is known.
+        let flashes: Vec<_> = flashes.filter(|(caption, _)| !matches!(caption, Caption::Elected { failover: None, .. })).collect();
         assert!(flashes.is_empty(), "{lang:?}: {flashes:#?}");
         assert!(page.player.lab.now() > 20 * SECOND, "time does not stand still for ever");
-        let again: Vec<_> = narrator.told().map(|told| std::mem::discriminant(&told.caption)).collect();
-        let first = told.iter().filter(|(caption, _)| matches!(caption, Caption::Unnoticed { .. } | Caption::Elected { .. }));
+        let again: Vec<_> = page.narrator.past().map(|told| std::mem::discriminant(&told.caption)).collect();
+        let first =
+            told.iter().filter(|(caption, _)| matches!(caption, Caption::Unnoticed { .. } | Caption::Elected { failover: Some(_), .. }));
         let first: Vec<_> = first.map(|(caption, _)| std::mem::discriminant(caption)).collect();
         assert_eq!(again, first.into_iter().rev().collect::<Vec<_>>(), "both can be read again, the latest first");
     }
@@ -571,10 +556,8 @@ fn a_broker_that_starts_waits_for_its_old_session_only_while_there_is_one() {
         for _ in 0..3_000 {
             page.player.lab.step();
             let view = page.view();
-            if let Caption::Starting { waits: is_waiting, .. } =
-                Narrator::default().say(page.player.lab.world(), (&view, &[]), [].into_iter(), (10_000, 0), &|_| Reading::default())
-            {
-                waits.insert(*is_waiting);
+            if let Caption::Starting { waits: is_waiting, .. } = of_instant(page.player.lab.world(), &view, &|_| false) {
+                waits.insert(is_waiting);
             }
         }
         waits
@@ -606,11 +589,9 @@ fn an_old_event_is_not_told_again() {
     let reading = |_: &Caption| Reading { headline: 50_000, whole: 100_000 };
     for rate in [100_000_000, 100_000_000, 10_000, 100_000_000] {
         for _ in 0..40 {
-            page.player.lab.advance_to(page.player.lab.now() + rate as i64 / 100, usize::MAX);
+            narrator.play(&mut page.player, &mut Director::default(), Some(rate), 10_000);
             let view = page.view();
-            let lab = &page.player.lab;
-            let facts = lab.all_facts().range(..lab.happened()).rev();
-            let said = narrator.say(lab.world(), (&view, &flights(lab.world())), facts, (rate, 10_000), &reading);
+            let said = narrator.refresh(&page.player, &view, &reading);
             let is_election = matches!(said, Caption::Elected { .. });
             if told.last() != Some(&is_election) {
                 told.push(is_election);

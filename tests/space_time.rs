@@ -51,7 +51,7 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     assert_eq!((late.by, late.acknowledged), (line.arrives_at - new[0].from, Some(run.lanes[p1].node)));
     let (headline, because) = text::space_time::too_late(Lang::En, lab.world(), late);
     assert_eq!(headline.text(), "broker-2 became the leader 2 ms before orders-0@7 reached it.");
-    assert_eq!(because.text(), "A leader copies from nobody, so it ignored the record. p1 has an ack for it all the same.");
+    assert_eq!(because.text(), "A leader does not copy from other brokers, so it ignored the record. p1 still has an ack for it.");
 }
 
 /// Why: a line that nobody sent, or one that is missing, would teach another protocol.

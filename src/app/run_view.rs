@@ -142,13 +142,18 @@ impl RunView {
     /// Lets `real` microseconds pass; true if anything may have changed.
     pub(crate) fn frame(&mut self, real: i64) -> bool {
         let mut session = self.session.borrow_mut();
-        let may_differ = self.timeline.run(&mut session, real);
+        let may_differ = self.timeline.run(&mut session, &mut self.narration.narrator, real);
         session.tell();
         may_differ | self.inside.repeat(&session.player) | self.racks.advance(&session.player, real)
     }
 
-    /// Reads the run at the playhead, `passed` real microseconds after the last time; 0 after an act.
-    pub(crate) fn refresh(&mut self, ui: &Ui, open: &Open, is_embedded: bool, passed: i64) {
+    /// Whether the caption would be behind the next picture.
+    pub(crate) fn is_caption_outdated(&self) -> bool {
+        self.narration.narrator.is_outdated(&self.session.borrow().player.lab)
+    }
+
+    /// Reads the run at the playhead.
+    pub(crate) fn refresh(&mut self, ui: &Ui, open: &Open, is_embedded: bool) {
         let session = self.session.borrow();
         let (player, lang, window) = (&session.player, ui.lang, window_width());
         let record = match &self.selected {
@@ -163,7 +168,13 @@ impl RunView {
             self.in_sight = (self.scene.view.clone(), self.scene.layout.clone());
         }
         let cluster = &*self.scene.view;
-        let (selected, is_space_time) = (self.selected.as_ref(), open.main == MainView::SpaceTime);
+        let (is_space_time, told) = (open.main == MainView::SpaceTime, self.narration.subject.clone());
+        self.narration.refresh(lang, player, cluster);
+        // The diagram follows the caption to each new record or failure. In the past the visitor chooses what to look at.
+        if is_space_time && self.narration.subject != told && !player.lab.is_in_past() && !self.narration.is_question {
+            self.selected = self.narration.subject.clone();
+        }
+        let selected = self.selected.as_ref();
         let asks_why = is_space_time || matches!(open.page, RailPage::Selection | RailPage::Question);
         self.racks.refresh(lang, player, selected, window);
         let answers = self.racks.asked_twin().map_or(&player.lab, |(twin, _)| twin);
@@ -179,8 +190,6 @@ impl RunView {
         self.timeline.refresh(lang, player, cluster, window);
         self.inside.refresh(player, selected, window);
         self.timeline.refresh_beside(lang, player.lab.now(), self.racks.pair().filter(|_| self.racks.is_open() && !is_space_time));
-        let flights = self.scene.flights.as_deref().unwrap_or_default();
-        self.narration.refresh(lang, player, (cluster, flights), self.timeline.pace.rate, passed);
         if let Some(line) = asked(player) {
             let (headline, because) = text::asked(lang, &line);
             self.narration.say(headline, because);
@@ -249,6 +258,8 @@ impl RunView {
         self.inside.open(None);
         self.compare(None);
         self.moved();
+        self.narration.subject = None;
+        self.narration.narrator.begin_again();
     }
 
     // ---- what a person does

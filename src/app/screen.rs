@@ -70,9 +70,11 @@ impl Screen {
         }
         if main == MainView::SpaceTime && self.open.page != RailPage::Question {
             // Its colours are those of what is selected.
-            let subject =
+            let latest =
                 || space_time::subject(&self.run.session.borrow().player.lab).map(|(partition, at)| Selected::Record(partition, at));
-            self.select(self.run.selected.clone().or_else(subject));
+            let has_loss = self.run.scene.view.health.lost_after_ack > 0;
+            let told = self.run.narration.subject.clone().filter(|_| !has_loss);
+            self.select(self.run.selected.clone().or(told).or_else(latest));
             self.open.sheet = Sheet::Peek;
         }
     }

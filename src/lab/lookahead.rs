@@ -8,6 +8,26 @@ use crate::world::trace::Entry;
 /// What takes longer than this counts as never; Kafka's longest timers that matter here take five minutes.
 const HORIZON: Micros = 600 * SECOND;
 
+/// How far [`last_instant_before`] looks, in steps and in cluster time. It runs within one frame.
+const MAX_STEPS_AT_ONCE: usize = 2_000;
+const MAX_TIME_AT_ONCE: Micros = 10 * SECOND;
+
+/// The last instant before the first step of a kind, which is known by the world after it and the facts it stated. If there is none nearby, it
+/// is the last instant that was looked at.
+pub fn last_instant_before(lab: &Lab, is_wanted: &dyn Fn(&World, &[Entry]) -> bool) -> Micros {
+    let mut at = lab.at.clone();
+    for _ in 0..MAX_STEPS_AT_ONCE {
+        if !at.step(lab.commands()) {
+            return lab.now() + MAX_TIME_AT_ONCE;
+        }
+        let facts = at.world.drain_facts();
+        if at.world.now > lab.now() + MAX_TIME_AT_ONCE || is_wanted(&at.world, &facts) {
+            break;
+        }
+    }
+    at.world.now - 1
+}
+
 /// The search for the next instant of a kind.
 #[derive(Clone, Debug)]
 pub struct Lookahead {

@@ -43,11 +43,13 @@ pub struct Run {
 }
 
 impl Run {
-    /// The key of the caption at an instant. It ends when the cluster stops waiting for somebody, because that may make it untrue.
-    pub fn says(&self, at: Micros) -> Option<&str> {
+    /// The key of the caption at an instant, and the last instant at which it is shown. It ends with the next one, with the decision, and when
+    /// the cluster stops waiting for a node, because that may make it untrue.
+    pub fn says(&self, at: Micros) -> Option<(&str, Micros)> {
         let (since, key) = self.says.iter().rfind(|(from, _)| *from <= at)?;
-        let is_over = self.went_on.iter().any(|then| since < then && *then <= at);
-        (!is_over).then_some(key.as_str())
+        let ends = self.says.iter().map(|(from, _)| from).chain(&self.went_on).filter(|end| since < *end);
+        let end = ends.fold(self.decided_at, |first, end| first.min(*end));
+        (at < end).then_some((key.as_str(), end - 1))
     }
 
     /// What is pointed at, at an instant.

@@ -73,8 +73,8 @@ const LOOKING: Rate = REAL_TIME / 100;
 const LOOK: Micros = 450_000;
 /// The same for changes to the cluster.
 const LONG_LOOK: Micros = 1_100_000;
-/// The rate while an explanation is read: what it says stays true, and what flies still moves.
-const READING: Rate = SLOWEST;
+/// The lowest rate while a caption is read. If the caption needs more time than that gives, [`Player::limit`] stops the clock.
+const SLOWEST_READING: Rate = SLOWEST / 4;
 /// The rate takes this many real microseconds to double.
 const DOUBLING: Micros = 70_000;
 /// Rate changes in one frame; after that, the rest of the frame runs at the present rate.
@@ -88,8 +88,8 @@ pub struct Director {
     looking: Micros,
     looking_at: Reason,
     seen: usize,
-    /// Whether the viewer is reading an explanation.
-    pub is_reading: bool,
+    /// The caption's remaining reading time, in real microseconds. Time runs no faster than it takes to reach [`Player::limit`] just then.
+    pub unread: Micros,
     /// How long the present silence has lasted, in real microseconds.
     silence: Micros,
     /// Real microseconds since a fault that has had no consequence yet.
@@ -106,7 +106,7 @@ impl Default for Director {
             looking: 0,
             looking_at: Reason::Quiet,
             seen: usize::MAX,
-            is_reading: false,
+            unread: 0,
             silence: 0,
             fault: None,
             next_event: Lookahead::new(is_event),
@@ -154,9 +154,15 @@ impl Director {
         let mut left = real.clamp(0, LONGEST_FRAME);
         let mut looks = 0;
         self.look_ahead(&player.lab);
+        let to_limit = |limit: Micros| scaled((limit - player.lab.now()).max(0), REAL_TIME as i64, self.unread) as Rate;
+        let ceiling = player.limit.filter(|_| self.unread > 0).map_or(Rate::MAX, to_limit).max(SLOWEST_READING);
         while left > 0 && player.playing {
             self.notice(&player.lab);
-            let target = self.target(player);
+            let mut target = self.target(player);
+            if ceiling < target.rate {
+                (target.rate, target.reason) = (ceiling, Reason::Explained);
+            }
+            let is_waiting = player.limit.is_some_and(|limit| limit <= player.lab.now());
             looks += 1;
             let until = target.until.or_else(|| player.lab.world().next_at());
             let until = until.map_or(Micros::MAX, |until| (until - player.lab.now()).max(0));
@@ -167,13 +173,13 @@ impl Director {
             // Advance until the next event, or until the rate has grown by a tenth.
             let needed = scaled(until, REAL_TIME as i64, self.rate.max(1) as i64).saturating_add(1).min(left);
             let growing = if target.rate > self.rate { DOUBLING / 8 } else { left };
-            let slice = if looks > LOOKS { left } else { needed.min(growing).min(left).max(1) };
+            let slice = if looks > LOOKS || is_waiting { left } else { needed.min(growing).min(left).max(1) };
             player.frame(slice, self.rate);
             left -= slice;
             self.looking = (self.looking - slice).max(0);
             self.silence = if self.reason == Reason::Quiet { self.silence + slice } else { 0 };
-            self.fault = self.fault.map(|since| if self.is_reading { since } else { since + slice });
-            if target.rate > self.rate {
+            self.fault = self.fault.map(|since| since + slice);
+            if target.rate > self.rate && !is_waiting {
                 // 2^(slice / DOUBLING) to first order, which is enough for short slices.
                 let grown = self.rate + scaled(self.rate as i64, slice * 7, 10 * DOUBLING).max(1) as u64;
                 self.rate = grown.min(target.rate);
@@ -210,9 +216,6 @@ impl Director {
 
     /// The slowest rate that anything in flight or just happened calls for, unless somebody would wait too long.
     fn target(&self, player: &Player) -> Target {
-        if self.is_reading {
-            return Target { rate: READING, reason: Reason::Explained, until: None };
-        }
         let (world, now) = (player.lab.world(), player.lab.now());
         // The rate at which an instant is reached in what is left of so much real time.
         let in_time = |at: Micros, left: Micros| (scaled(at - now, REAL_TIME as i64, left.max(SHORTEST)) as Rate).max(SILENCE);

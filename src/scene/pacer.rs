@@ -28,6 +28,16 @@ impl<C: PartialEq> Pacer<C> {
         }
     }
 
+    /// Replaces the caption with a later form of itself, such as one with a smaller countdown. The reading time goes on.
+    pub fn update(&mut self, caption: C) {
+        self.caption = Some(caption);
+    }
+
+    /// How much reading time is left, in real microseconds.
+    pub fn unread(&self) -> Micros {
+        self.unread
+    }
+
     /// The caption has been on the screen for another `real` microseconds.
     pub fn elapse(&mut self, real: Micros) {
         self.unread = (self.unread - real).max(0);

@@ -1,13 +1,15 @@
 //! A run as a space-time diagram: nodes are lanes, time runs along them, and messages are lines from lane to lane.
 
+use super::caption::Caption;
 use super::compose::Kind;
 use super::flight::{self, Payload, RecordSpan};
+use super::journey::{Journey, Records};
 use crate::kafka::fact::Fact;
 use crate::kafka::protocol::{Request, Response};
 use crate::kafka::record::TopicPartition;
 use crate::lab::Lab;
 use crate::lab::messages::{Message, Messages, Way};
-use crate::lab::why::{CauseStep, What};
+use crate::lab::why::{CauseStep, Question, What};
 use crate::sim::network::Flight;
 use crate::sim::{EPOCH, MILLISECOND, Micros, NodeId};
 use crate::world::World;
@@ -173,6 +175,18 @@ pub fn subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
         _ => None,
     };
     lost.or_else(|| lab.facts().latest().find_map(stored))
+}
+
+/// What the diagram turns to when this caption comes up: the visitor's record once it is stored, or a failure and its election.
+pub fn subject_of(world: &World, caption: &Caption) -> Option<Question> {
+    match caption {
+        Caption::Record(Journey { records: Records::Followed(followed), partition, .. }) => {
+            let sent = world.ledger.sends(NodeId(followed.id.producer)).rfind(|sent| sent.record == followed.id)?;
+            sent.appended.map(|position| Question::Record(partition.clone(), position)).or_else(|| caption.question())
+        }
+        Caption::Unnoticed { .. } | Caption::Elected { .. } | Caption::Offline { .. } | Caption::Lost { .. } => caption.question(),
+        _ => None,
+    }
 }
 
 /// The partition that a chain is about.

@@ -1,7 +1,7 @@
 //! Answers "Why not?": what something is waiting for, and when a timer will end the wait.
 
 use super::view::{ClusterView, ConsumerView, GroupView, PartitionView};
-use crate::kafka::clients::consumer::Consumer;
+use crate::kafka::clients::consumer::{Consumer, MemberState};
 use crate::kafka::group::Group;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::sim::{Micros, NodeId};
@@ -204,15 +204,22 @@ fn awaits_release(world: &World, group: &GroupView, client: &Rc<str>) -> bool {
     known.members().iter().any(|(id, member)| member.metadata().client_id == *client && known.waits_for_others(id))
 }
 
-/// The partitions that a consumer subscribes to and that no member of its group reads.
-fn unread(world: &World, group: &GroupView, consumer: NodeId) -> Vec<TopicPartition> {
-    let Some(Subscription::Topics(topics)) = world.consumer(consumer).map(|consumer| &consumer.subscription) else {
-        return Vec::new();
+/// The partitions of the topics that a consumer subscribes to. Of a program outside they are not known.
+fn subscribed(world: &World, consumer: NodeId) -> Vec<TopicPartition> {
+    let topics = match world.clients.get(&consumer) {
+        Some(ClientNode::Share(share)) => &share.topics[..],
+        _ => match world.consumer(consumer).map(|consumer| &consumer.subscription) {
+            Some(Subscription::Topics(topics)) => topics,
+            _ => &[][..],
+        },
     };
-    let is_read = |partition: &TopicPartition| {
-        group.members.iter().flat_map(|member| &member.positions).any(|position| position.partition == *partition)
-    };
-    topics.iter().flat_map(|topic| world.partitions(topic)).filter(|partition| !is_read(partition)).collect()
+    topics.iter().flat_map(|topic| world.partitions(topic)).collect()
+}
+
+/// Whether a member of a classic group has not received its assignment yet. The coordinator calls the group stable when it sends them.
+fn awaits_assignment(world: &World, member: &ConsumerView) -> bool {
+    let membership = world.consumer(member.node).and_then(|consumer| consumer.client.membership());
+    member.up && membership.is_some_and(|membership| membership.state == MemberState::CompletingRebalance)
 }
 
 /// What an idle consumer is waiting for.
@@ -252,15 +259,23 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
             if view.state.is_none() || !has_joined {
                 return Waiting::Coordinator { group };
             }
-            if view.members.iter().all(|member| member.positions.is_empty()) {
+            if view.members.iter().any(|member| awaits_assignment(world, member)) {
+                return Waiting::Rebalance { group, missing: Vec::new() };
+            }
+            let read = || view.members.iter().flat_map(|member| &member.positions).map(|position| &position.partition);
+            let mut partitions = subscribed(world, node);
+            if partitions.is_empty() && (!consumer.is_outside || read().next().is_none()) {
                 return Waiting::Topic;
             }
-            // With the protocol of KIP-848, the coordinator looks for new partitions itself.
+            partitions.retain(|partition| !read().any(|other| other == partition));
+            // With the protocol of KIP-848 and in share groups, the coordinator looks for new partitions itself.
             let classic = client.filter(|_| known.is_some_and(|known| known.consumer().is_none()));
-            let partitions = unread(world, view, node);
+            // Every member of a share group gets a partition.
+            let is_share = client.is_none() && !consumer.is_outside;
             match classic.map(|client| client.config().client.metadata_max_age) {
-                Some(every) if !partitions.is_empty() => Waiting::NewPartitions { group, partitions, every },
-                _ => Waiting::Assignment { group },
+                _ if partitions.is_empty() && !is_share => Waiting::Assignment { group },
+                Some(every) => Waiting::NewPartitions { group, partitions, every },
+                None => Waiting::Release { group, holders: Vec::new() },
             }
         };
         return group.map(idle).into_iter().collect();

@@ -1,11 +1,13 @@
-//! The sentences under the rack: a headline and its reason for each [`Caption`], and why time runs at its current speed.
+//! The sentences under the scene: a headline and its reason for each [`Caption`], and why time runs at its current speed.
 
 use super::say::{explain, say};
 use super::{Arg, Lang, Rich, Word, broker_names, ids, list, record, span};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fault::{Fault, Part};
-use crate::scene::caption::{Caption, Reading};
+use crate::scene::caption::Caption;
 use crate::scene::director::Reason;
+use crate::scene::journey::{Journey, Obstacle, Records, Step};
+use crate::scene::narrator::Reading;
 use crate::scene::waiting::Waiting;
 use crate::sim::Micros;
 
@@ -31,7 +33,7 @@ pub fn reason(reason: Reason) -> Word {
 
 /// How long the words of a caption need.
 pub fn caption_time(lang: Lang, told: &Caption) -> Reading {
-    let (headline, because) = caption(lang, told);
+    let (headline, because) = caption(lang, told, true);
     let headline = reading_time(lang, &headline);
     Reading { headline, whole: headline + letters_time(lang, &because) }
 }
@@ -42,19 +44,164 @@ pub fn reading_time(lang: Lang, sentence: &Rich) -> Micros {
 }
 
 /// Until a new sentence is noticed.
-const NOTICED: Micros = 700_000;
+const NOTICED: Micros = 1_000_000;
 
-/// Subtitles are read at 17 to 20 letters a second; a syllable of Hangul takes as long as two Latin letters.
+/// A syllable of Hangul takes as long as two Latin letters.
 fn letters_time(lang: Lang, sentence: &Rich) -> Micros {
     let letter = match lang {
-        Lang::En => 50_000,
-        Lang::Ko => 85_000,
+        Lang::En => 30_000,
+        Lang::Ko => 60_000,
     };
     sentence.text().chars().count() as Micros * letter
 }
 
-/// The headline and its reason; empty if there is nothing to say.
-pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
+/// The headline and its reason, which may be empty. `with_hint` adds what the visitor could do next; that has no place in a question.
+pub fn caption(lang: Lang, caption: &Caption, with_hint: bool) -> (Rich, Rich) {
+    let (headline, because) = statement(lang, caption);
+    let hint = hint(caption).filter(|_| with_hint).map(|(en, ko)| say(lang, en, ko, &[]));
+    (headline, Rich::sentences([because].into_iter().chain(hint)))
+}
+
+fn hint(caption: &Caption) -> Option<(&'static str, &'static str)> {
+    Some(match caption {
+        Caption::Record(Journey { step: Step::Sending { leads: true, retried: false, .. }, .. }) | Caption::Streaming { .. } => {
+            ("Click a record in flight to lose or delay it.", "전송 중인 레코드를 누르면 유실시키거나 늦출 수 있습니다.")
+        }
+        Caption::Down { .. } => ("A broker's power button starts it again.", "브로커의 전원 버튼을 누르면 다시 켜집니다."),
+        Caption::NoProducer => ("Add one, or switch a broker off.", "프로듀서를 추가하거나 브로커를 꺼 보세요."),
+        Caption::NoTopic => ("Add one.", "하나 추가해 보세요."),
+        Caption::Quiet { can_send: true } => ("Click Send, or switch a broker off.", "레코드를 보내거나 브로커를 꺼 보세요."),
+        Caption::Quiet { can_send: false } => {
+            ("Switch a broker off, and see what your application does.", "브로커를 끄고 애플리케이션이 어떻게 되는지 보세요.")
+        }
+        _ => return None,
+    })
+}
+
+/// A step on the way of a record. The followed record is named by its key.
+fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -> (Rich, Rich) {
+    use Arg::{Broker, Code, Name, Text};
+    let name = match records {
+        Records::Followed(followed) => match &followed.key {
+            Some(key) => format!("{key}{}", lang.pick("", " 레코드")),
+            None => lang.pick("the record", "레코드").to_owned(),
+        },
+        Records::Count(count) => say(lang, "%0 record|s", "레코드 %0개", &[Text(count)]).text(),
+        Records::At(offset) => record(partition, *offset),
+    };
+    let name = match records {
+        Records::Followed(followed) if followed.key.is_some() => Name(&name),
+        Records::At(_) => Code(&name),
+        _ => Text(&name),
+    };
+    // %0 is the client, %1 the record and %2 its partition. %3 and %4 differ from step to step.
+    let told = |en, ko, third: Arg, fourth: Arg| explain(lang, en, ko, &[Name(client), name, Code(partition), third, fourth]);
+    let none = Text(&"");
+    match step {
+        Step::Pending { retried: false } => told(["%0 is sending %1 to %2.", ""], ["%0|이 %1|을 %2|로 보내는 중입니다.", ""], none, none),
+        Step::Pending { retried: true } => told(
+            ["%0 got no ack for %1, so it tries again.", "A producer keeps each record until it is acknowledged or its time runs out."],
+            ["%0|이 %1의 ack를 받지 못해 다시 시도합니다.", "프로듀서는 ack를 받거나 제한 시간이 지날 때까지 레코드를 보관합니다."],
+            none,
+            none,
+        ),
+        Step::Sending { to, leads: false, .. } => told(
+            ["%0 sends %1 to %3.", "That broker no longer leads %2, but %0 does not know it."],
+            ["%0|이 %1|을 %3에 보냅니다.", "이 브로커는 이제 %2의 리더가 아니지만 %0|은 아직 모릅니다."],
+            Broker(*to),
+            none,
+        ),
+        Step::Sending { to, retried, .. } => {
+            let (en, ko) = match retried {
+                true => ("%0 sends %1 again, to %3, the leader of %2.", "%0|이 %1|을 %2의 리더 %3에 다시 보냅니다."),
+                false => ("%0 sends %1 to %3, the leader of %2.", "%0|이 %1|을 %2의 리더 %3에 보냅니다."),
+            };
+            told([en, ""], [ko, ""], Broker(*to), none)
+        }
+        Step::Copying { leader, only, waits } => {
+            let (en, ko) = match only {
+                Some(_) => ("The follower %4 fetches %1 from the leader, %3.", "팔로워 %4|이 리더 %3에서 %1|을 가져옵니다."),
+                None => ("The followers fetch %1 from the leader, %3.", "팔로워들이 리더 %3에서 %1|을 가져옵니다."),
+            };
+            let (why, ko_why) = match waits {
+                true => {
+                    ("%0 gets its ack once every in-sync replica has the record.", "동기화된 복제본이 모두 저장해야 %0|이 ack를 받습니다.")
+                }
+                false => ("", ""),
+            };
+            told([en, why], [ko, ko_why], Broker(*leader), Broker(only.unwrap_or_default()))
+        }
+        Step::Confirming { leader } => told(
+            ["A follower's next fetch tells %3 that it has %1.", ""],
+            ["팔로워가 다음 fetch 요청으로 %1|을 저장했음을 %3에 알립니다.", ""],
+            Broker(*leader),
+            none,
+        ),
+        Step::Answering { broker, error: ErrorCode::None } => told(
+            ["The ack for %1 is on its way from %3 to %0.", ""],
+            ["%3|이 보낸 %1의 ack가 %0에 가고 있습니다.", ""],
+            Broker(*broker),
+            none,
+        ),
+        Step::Answering { broker, error } => told(
+            ["%3 answers %0 that writing %1 failed: %4.", ""],
+            ["%3|이 %1 쓰기에 실패했다고 %0에 응답합니다: %4.", ""],
+            Broker(*broker),
+            Code(&error.name()),
+        ),
+        Step::Reading { broker } => told(
+            ["%0 reads %1 from %3.", "Consumers get only committed records."],
+            ["%0|이 %3에서 %1|을 읽습니다.", "컨슈머는 커밋된 레코드만 읽습니다."],
+            Broker(*broker),
+            none,
+        ),
+        Step::Blocked(obstacle) => {
+            let (why, ko_why, broker) = match obstacle {
+                Obstacle::NoLeader => ("%2 has no leader.", "%2에 리더가 없습니다.", 0),
+                Obstacle::Leader(id) => (
+                    "%3, the leader of %2, does not answer, and no new leader has been elected.",
+                    "%2의 리더 %3|이 응답하지 않고, 새 리더는 아직 선출되지 않았습니다.",
+                    *id,
+                ),
+                Obstacle::Link(id) => ("The link to %3, the leader of %2, is cut.", "%2의 리더 %3|로 가는 링크가 끊겼습니다.", *id),
+                Obstacle::Follower(id) => (
+                    "The follower %3 still counts as in sync for %2, but has not confirmed its copy.",
+                    "팔로워 %3|은 아직 %2의 동기화된 복제본으로 간주되지만, 복제했다는 확인이 오지 않았습니다.",
+                    *id,
+                ),
+                Obstacle::MinIsr { isr, min } => {
+                    return told(
+                        ["%0 is waiting for the ack for %1.", "%2 needs %4 in-sync replicas (`min.insync.replicas`), and has only %3."],
+                        ["%0|이 %1의 ack를 기다립니다.", "%2에는 동기화된 복제본이 %4개 필요한데(`min.insync.replicas`) %3개뿐입니다."],
+                        Text(isr),
+                        Text(min),
+                    );
+                }
+            };
+            told(["%0 is waiting for the ack for %1.", why], ["%0|이 %1의 ack를 기다립니다.", ko_why], Broker(broker), none)
+        }
+        Step::Acknowledged { position, retried } => {
+            let (en, ko) = match retried {
+                true => ("The retry worked: %0 has the ack for %1.", "재시도가 성공해 %0|이 %1의 ack를 받았습니다."),
+                false => ("%0 has the ack for %1.", "%0|이 %1의 ack를 받았습니다."),
+            };
+            let (why, ko_why) = match position {
+                Some(_) => ("It is stored in %2 at offset %3.", "%2의 오프셋 %3에 저장됐습니다."),
+                None => ("", ""),
+            };
+            told([en, why], [ko, ko_why], Text(&position.map_or(0, |position| position.offset)), none)
+        }
+        Step::Unasked => told(
+            ["%0 has sent %1 with acks=0.", "It gets no ack, so it never learns whether the record was stored."],
+            ["%0|이 %1|을 acks=0으로 보냈습니다.", "ack를 받지 않으므로 레코드가 저장됐는지 알 수 없습니다."],
+            none,
+            none,
+        ),
+        Step::Failed(error) => told(["%0 has given up on %1: %3.", ""], ["%0|이 %1 전송을 포기했습니다: %3.", ""], Code(error), none),
+    }
+}
+
+fn statement(lang: Lang, caption: &Caption) -> (Rich, Rich) {
     use Arg::{Broker, Code, Ids, Name, Text};
     let told = |en, ko, args: &[Arg]| explain(lang, en, ko, args);
     match caption {
@@ -67,61 +214,58 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             &[Code(&record(partition, position.offset)), Text(&failover.lost), Broker(*leader)],
         ),
         Caption::Elected { partition, from, to, replicas, unclean, silent, failover, gone, .. } => {
-            let (en, ko) = match failover {
-                None => ("%0 now leads %1.", "이제 %0|이 %1의 리더입니다."),
-                Some(failover) if failover.lost > 0 => {
-                    ("%0 now leads %1. Acknowledged records were lost.", "이제 %0|이 %1의 리더입니다. ack를 받은 레코드가 유실됐습니다.")
-                }
+            let (outcome, ko_outcome) = match failover {
+                None => ("", ""),
+                Some(failover) if failover.lost > 0 => ("Acknowledged records were lost.", "ack를 받은 레코드가 유실됐습니다."),
                 Some(_) if *gone > 0 => (
-                    "%0 now leads %1. Gone: %2 record|s sent with acks=0. Nobody had asked for an answer.",
-                    "이제 %0|이 %1의 리더입니다. acks=0으로 보낸 레코드 %2개가 사라졌습니다. 응답을 요청하지 않아 프로듀서는 모릅니다.",
+                    "Gone: %2 record|s sent with acks=0. The producer does not know.",
+                    "acks=0으로 보낸 레코드 %2개가 사라졌고, 프로듀서는 이를 모릅니다.",
                 ),
-                Some(failover) if failover.lucky && silent.is_some() => (
-                    "%0 now leads %1. Safe this time: the copies had arrived in time.",
-                    "이제 %0|이 %1의 리더입니다. 제때 복제돼 이번에는 안전합니다.",
-                ),
-                Some(_) => (
-                    "%0 now leads %1. Nothing acknowledged was lost.",
-                    "이제 %0|이 %1의 리더입니다. ack를 받은 레코드는 유실되지 않았습니다.",
-                ),
+                Some(failover) if failover.lucky && silent.is_some() => {
+                    ("Safe this time: the copies had arrived in time.", "제때 복제돼 이번에는 안전합니다.")
+                }
+                Some(_) => ("Nothing acknowledged was lost.", "ack를 받은 레코드는 유실되지 않았습니다."),
             };
             let (why, ko_why) = match (unclean, silent) {
                 (true, _) => ("It was not in sync: an unclean election.", "ISR에 없던 복제본이 리더가 된 unclean 선출입니다."),
                 (false, Some(_)) => (
-                    "The controller fenced %3 after %4 without a heartbeat. In the list of replicas, %5, %0 is the first that may lead.",
-                    "컨트롤러가 %4 동안 하트비트가 없던 %3|을 차단했습니다. 복제본 목록 %5에서 리더가 될 수 있는 첫 브로커는 %0입니다.",
+                    "%3 sent no heartbeat for %4. Of the replicas %5, %0 is the first that may lead.",
+                    "%3의 하트비트가 %4 동안 없었습니다. 복제본 %5 중 리더가 될 수 있는 첫 브로커는 %0입니다.",
                 ),
-                (false, None) => {
-                    ("In the list of replicas, %5, it is the first that may lead.", "복제본 목록 %5에서 리더가 될 수 있는 첫 브로커입니다.")
-                }
+                (false, None) => ("Of the replicas %5, it is the first that may lead.", "복제본 %5 중 리더가 될 수 있는 첫 브로커입니다."),
             };
             let (silent, replicas) = (span(lang, silent.unwrap_or(0)), ids(replicas));
             let args = [Broker(*to), Code(partition), Text(gone), Broker(*from), Text(&silent), Code(&replicas)];
-            told([en, why], [ko, ko_why], &args)
+            let en = "The controller (not ZooKeeper) chose %0 to lead %1.";
+            let (headline, because) = told([en, why], ["컨트롤러(주키퍼가 아님)가 %0|을 %1의 리더로 뽑았습니다.", ko_why], &args);
+            (Rich::sentences([headline, say(lang, outcome, ko_outcome, &args)]), because)
         }
         Caption::Offline { partition, barred } => {
             let (why, ko_why) = match barred.len() {
                 0 => (
-                    "No replica that is sure to have every committed record is in the cluster.",
-                    "커밋된 레코드를 모두 가진 것이 확실한 복제본이 클러스터에 없습니다.",
+                    "No replica that is sure to have every committed record is available.",
+                    "커밋된 레코드를 모두 가진 것이 확실한 복제본 중 동작하는 것이 없습니다.",
                 ),
                 many => (
                     if many == 1 {
-                        "%1 runs, but may not lead: it was not in sync at the end, so it may lack committed records."
+                        "%1 is running but may not lead: it had fallen out of sync, so it may lack committed records."
                     } else {
-                        "%1 run, but may not lead: they were not in sync at the end, so they may lack committed records."
+                        "%1 are running but may not lead: they had fallen out of sync, so they may lack committed records."
                     },
-                    "%1|은 동작 중이지만 리더가 될 수 없습니다. 마지막에 동기화돼 있지 않아 커밋된 레코드가 없을 수 있습니다.",
+                    "%1|은 동작 중이지만 리더가 될 수 없습니다. 동기화에서 벗어나 있었으므로 커밋된 레코드가 빠져 있을 수 있습니다.",
                 ),
             };
             let args = [Code(partition), Name(&broker_names(lang, barred))];
             told(["%0 has no leader: it is offline.", why], ["%0|은 리더가 없어 오프라인입니다.", ko_why], &args)
         }
         Caption::Truncated { partition, broker, from, to } => told(
-            ["%0 truncates %1 from offset %2 to %3.", "The leader's log is different from there on, and followers keep only what it has."],
             [
-                "%0|이 %1의 로그 끝을 오프셋 %2에서 %3|로 잘라 냅니다.",
-                "거기서부터 리더의 로그와 다릅니다. 팔로워는 리더에 있는 것만 남깁니다.",
+                "%0 truncated its log of %1 from offset %2 back to %3.",
+                "The leader's log differed from there on, and a follower keeps only what the leader has.",
+            ],
+            [
+                "%0|이 %1의 로그 끝을 오프셋 %2에서 %3|로 잘라 냈습니다.",
+                "거기서부터 리더의 로그와 달랐습니다. 팔로워는 리더에 있는 것만 남깁니다.",
             ],
             &[Broker(*broker), Code(partition), Text(from), Text(to)],
         ),
@@ -131,7 +275,7 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             &[Broker(*broker), Text(&span(lang, *silent))],
         ),
         Caption::Fenced { broker, silent: None } => told(
-            ["The controller fences %0.", "It asked for that, to shut down."],
+            ["The controller fences %0.", "The broker asked for this, because it is shutting down."],
             ["컨트롤러가 %0|을 차단합니다.", "종료하려고 브로커가 스스로 요청했습니다."],
             &[Broker(*broker)],
         ),
@@ -151,30 +295,24 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             &[Broker(*broker), Text(epoch)],
         ),
         Caption::NoZooKeeper { up: true } => told(
-            ["No broker is the controller.", "The first broker to create the node /controller becomes it."],
+            ["No broker is the controller.", "The first broker to create the node /controller takes the role."],
             ["컨트롤러를 맡은 브로커가 없습니다.", "/controller 노드를 가장 먼저 만드는 브로커가 컨트롤러가 됩니다."],
             &[],
         ),
         Caption::NoZooKeeper { up: false } => told(
-            ["ZooKeeper does not answer.", "Leaders go on serving, but no dead broker is noticed and no leader is elected."],
+            ["ZooKeeper does not answer.", "Leaders keep serving, but no dead broker is noticed and no leader is elected."],
             ["ZooKeeper가 응답하지 않습니다.", "리더는 계속 동작하지만, 브로커가 죽어도 감지되지 않고 새 리더도 선출되지 않습니다."],
             &[],
         ),
         Caption::Unfenced { broker } => told(
-            [
-                "The controller unfences %0.",
-                "Where it follows, it joins the ISR once it has caught up with the leader. Until then it may not lead.",
-            ],
-            [
-                "컨트롤러가 %0의 차단을 해제합니다.",
-                "팔로워인 파티션에서는 리더를 따라잡아야 ISR에 들어가고, 그 전에는 리더가 될 수 없습니다.",
-            ],
+            ["The controller unfences %0.", "As a follower, it rejoins the ISR once it has caught up with the leader."],
+            ["컨트롤러가 %0의 차단을 해제합니다.", "팔로워인 파티션에서는 리더를 따라잡으면 ISR에 다시 들어갑니다."],
             &[Broker(*broker)],
         ),
         Caption::Activated { controller, epoch } => told(
             [
                 "%0 becomes the active controller, in quorum epoch %1.",
-                "A majority of the voters elected it. All broker sessions begin anew.",
+                "A majority of the voters elected it. All broker sessions start again.",
             ],
             ["이제 %0|이 활성 컨트롤러입니다(쿼럼 에포크 %1).", "투표자 과반이 선출했습니다. 브로커 세션은 모두 새로 시작됩니다."],
             &[Name(&format!("controller-{controller}")), Text(epoch)],
@@ -187,7 +325,7 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         Caption::NoController { electing: false } => told(
             [
                 "There is no active controller.",
-                "A majority of the voters is missing. Leaders go on serving, but no broker is fenced and no leader is elected.",
+                "A majority of the voters is missing. Leaders keep serving, but no broker is fenced and no leader is elected.",
             ],
             [
                 "활성 컨트롤러가 없습니다.",
@@ -196,14 +334,14 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             &[],
         ),
         Caption::IsrShrank { partition, gone, isr } => told(
-            ["%0 left the ISR of %1.", "The ISR is %2 now; the high watermark waits for nobody else."],
-            ["%0|이 %1의 ISR에서 빠졌습니다.", "이제 ISR은 %2입니다. 하이 워터마크는 다른 복제본을 기다리지 않습니다."],
+            ["%0 left the ISR of %1.", "The ISR is now %2. Writes no longer wait for other replicas."],
+            ["%0|이 %1의 ISR에서 빠졌습니다.", "이제 ISR은 %2입니다. 쓰기는 그 밖의 복제본을 기다리지 않습니다."],
             &[Name(&broker_names(lang, gone)), Code(partition), Code(&ids(isr))],
         ),
         Caption::IsrGrew { partition, back, isr } => told(
             [
                 if back.len() > 1 { "%0 are in the ISR of %1 now." } else { "%0 is in the ISR of %1 now." },
-                "The leader has seen that nothing is missing. In sync: %2.",
+                "A follower joins once it has caught up with the leader. In sync: %2.",
             ],
             ["이제 %0|이 %1의 ISR에 있습니다.", "리더를 따라잡았습니다. 이제 ISR은 %2입니다."],
             &[Name(&broker_names(lang, back)), Code(partition), Ids(isr)],
@@ -216,27 +354,30 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             };
             let (en, ko) = match fault {
                 Fault::Error(_) => (
-                    ["%0 refuses a %1 request of %2: %3.", "You asked for this error. %0 has done nothing else with the request."],
-                    ["%0|이 %2의 %1 요청을 거부했습니다: %3.", "지정하신 오류입니다. 요청한 일은 하지 않았습니다."],
+                    ["%0 refused a %1 request from %2: %3.", "You asked for this error. %0 did not process the request."],
+                    ["%0|이 %2의 %1 요청을 거부했습니다: %3.", "직접 지정한 오류입니다. 요청은 처리되지 않았습니다."],
                 ),
                 Fault::Delay(Part::Request, _) => (
-                    ["A %1 request of %2 comes %4 later.", "You asked for this delay. All behind it on its connection waits, too."],
-                    ["%2의 %1 요청이 %4 늦게 도착합니다.", "지정하신 지연입니다. 같은 연결의 다음 메시지도 기다립니다."],
+                    [
+                        "A %1 request from %2 was delayed by %4.",
+                        "You asked for this delay. It also holds up everything behind it on the connection.",
+                    ],
+                    ["%2의 %1 요청을 %4 늦췄습니다.", "직접 지정한 지연입니다. 같은 연결의 다음 메시지도 기다립니다."],
                 ),
                 Fault::Delay(Part::Response, _) => (
-                    ["The response to a %1 request of %2 comes %4 later.", "You asked for this delay."],
-                    ["%2의 %1 요청에 대한 응답이 %4 늦게 도착합니다.", "지정하신 지연입니다."],
+                    ["The response to a %1 request from %2 was delayed by %4.", "You asked for this delay."],
+                    ["%2의 %1 요청에 대한 응답을 %4 늦췄습니다.", "직접 지정한 지연입니다."],
                 ),
                 Fault::Lose(Part::Request) => (
-                    ["A %1 request of %2 is lost.", "You asked for this: its connection breaks before %0 gets the request."],
-                    ["%2의 %1 요청이 사라졌습니다.", "지정하신 대로 %0|이 요청을 받기 전에 연결이 끊깁니다."],
+                    ["A %1 request from %2 was lost.", "You asked for this: the connection broke before %0 got the request."],
+                    ["%2의 %1 요청이 유실됐습니다.", "지정한 대로 %0|이 요청을 받기 전에 연결이 끊겼습니다."],
                 ),
                 Fault::Lose(Part::Response) => (
                     [
-                        "The response to a %1 request of %2 is lost.",
-                        "You asked for this: the connection breaks, and %2 can't know what %0 has done.",
+                        "The response to a %1 request from %2 was lost.",
+                        "You asked for this: the connection broke, so %2 can't know whether %0 processed it.",
                     ],
-                    ["%2의 %1 요청에 대한 응답이 사라졌습니다.", "지정하신 대로 연결이 끊겨, %2|은 %0|이 무엇을 했는지 알 수 없습니다."],
+                    ["%2의 %1 요청에 대한 응답이 유실됐습니다.", "지정한 대로 연결이 끊겨, %2|은 %0|이 요청을 처리했는지 알 수 없습니다."],
                 ),
             };
             told(en, ko, &[Name(server), Code(api), Name(client), Code(&error), Text(&span(lang, late))])
@@ -248,70 +389,15 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     "acks=all에는 동기화된 복제본이 %2개 필요한데(`min.insync.replicas`) 지금은 %3뿐입니다.",
                 ),
                 ErrorCode::NotLeaderOrFollower => (
-                    "It came to a broker that, as far as it knows, is not the leader.",
-                    "요청을 받은 브로커가 알기로는 자신이 리더가 아닙니다.",
+                    "It reached a broker that does not consider itself the leader.",
+                    "요청을 받은 브로커는 자신이 리더가 아니라고 알고 있습니다.",
                 ),
                 _ => ("", ""),
             };
             let args = [Code(partition), Code(&error.name()), Text(min), Name(&broker_names(lang, isr))];
-            told(["A write to %0 is refused: %1.", why], ["%0 쓰기가 거부됐습니다: %1.", ko_why], &args)
+            told(["A write to %0 was refused: %1.", why], ["%0 쓰기가 거부됐습니다: %1.", ko_why], &args)
         }
-        Caption::Copying { partition, offset, followers, leader, waits } => {
-            let en = match followers.len() {
-                ..=1 => "%0 is fetching %1 from its leader, %2.",
-                _ => "%0 are fetching %1 from its leader, %2.",
-            };
-            let (why, ko_why) = match waits {
-                Some(_) => (
-                    "With acks=all, %3 is answered once all in sync ask for offset %4.",
-                    "acks=all이므로 ISR의 모든 복제본이 오프셋 %4|을 요청해야 %3|이 ack를 받습니다.",
-                ),
-                None => ("", ""),
-            };
-            let (followers, record) = (broker_names(lang, followers), record(partition, *offset));
-            let producer = waits.as_deref().unwrap_or_default();
-            let args = [Name(&followers), Code(&record), Broker(*leader), Name(&producer), Text(&(offset + 1))];
-            told([en, why], ["%0|이 리더 %2에서 %1|을 복제합니다.", ko_why], &args)
-        }
-        Caption::Confirming { partition, offset, followers, leader } => told(
-            [
-                if followers.len() > 1 { "%0 ask for what follows %1." } else { "%0 asks for what follows %1." },
-                "That tells %2 that the record has arrived.",
-            ],
-            ["%0|이 %1 다음 레코드를 요청합니다.", "%2|은 이 요청을 받고 복제가 끝났음을 압니다."],
-            &[Name(&broker_names(lang, followers)), Code(&record(partition, *offset)), Broker(*leader)],
-        ),
-        Caption::Sending { producer, partition, records, to, leads, retried } => {
-            let (en, ko) = match (retried, leads) {
-                (true, _) => ("%0 sends %3 for %1 again, to %2.", "%0|이 %1의 %3|을 %2에 다시 보냅니다."),
-                (false, false) => ("%0 sends %3 for %1 to %2.", "%0|이 %1의 %3|을 %2에 보냅니다."),
-                (false, true) => ("%0 sends %3 for %1 to its leader, %2.", "%0|이 %1의 %3|을 리더 %2에 보냅니다."),
-            };
-            let what = match records {
-                1 => lang.pick("a record", "레코드").to_owned(),
-                _ => say(lang, "%0 records", "레코드 %0개", &[Text(records)]).text(),
-            };
-            let (why, ko_why) = match leads {
-                true => ("", ""),
-                false => ("%2 no longer leads it, but %0 hasn't heard of that yet.", "%2|은 이제 리더가 아니지만 %0|은 아직 모릅니다."),
-            };
-            told([en, why], [ko, ko_why], &[Name(producer), Code(partition), Broker(*to), Text(&what)])
-        }
-        Caption::Acknowledging { producer, leader, error, late } => {
-            let (en, ko) = match (late, error) {
-                (true, _) => {
-                    ("%1 still gets the answer that %0 sent before it went down.", "%0|이 꺼지기 전에 보낸 응답이 %1에 도착합니다.")
-                }
-                (_, true) => ("%0 tells %1 that the write failed.", "%0|이 %1에 쓰기 실패를 알립니다."),
-                _ => ("%0 acknowledges to %1.", "%0|이 %1에 ack를 보냅니다."),
-            };
-            told([en, ""], [ko, ""], &[Broker(*leader), Name(producer)])
-        }
-        Caption::Reading { consumer, partition, offset, leader } => told(
-            ["%0 reads %1 from %2.", "Consumers read up to the high watermark."],
-            ["%0|이 %2에서 %1|을 읽습니다.", "컨슈머는 하이 워터마크까지 읽습니다."],
-            &[Name(consumer), Code(&record(partition, *offset)), Broker(*leader)],
-        ),
+        Caption::Record(on_its_way) => journey(lang, on_its_way),
         Caption::NoAck { client, waiting, .. } => {
             (say(lang, "%0 gets no ack.", "%0|이 ack를 받지 못하고 있습니다.", &[Name(client)]), super::waiting(lang, waiting))
         }
@@ -321,7 +407,7 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         Caption::Unnoticed { broker, left, client: Some((_, client)), .. } => {
             let (why, ko_why) = match left {
                 ..=0 => (
-                    "Its session has ended, which the controller sees at its next check.",
+                    "Its session has expired. The controller will notice at its next check.",
                     "세션이 만료됐고, 컨트롤러가 다음 확인 때 알게 됩니다.",
                 ),
                 _ => (
@@ -335,17 +421,17 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
         Caption::Unnoticed { broker, left, leads, client: None } => {
             let (why, ko_why) = match (left, leads.len()) {
                 (..=0, _) => (
-                    "Its session has ended, which the controller sees at its next check.",
+                    "Its session has expired. The controller will notice at its next check.",
                     "세션이 만료됐고, 컨트롤러가 다음 확인 때 알게 됩니다.",
                 ),
-                (_, 0) => ("It learns that when the session ends, in %1.", "세션이 만료돼야 알게 됩니다. %1 남았습니다."),
+                (_, 0) => ("It will notice when the broker's session expires, in %1.", "세션이 만료돼야 알게 됩니다. %1 남았습니다."),
                 (_, 1..=2) => (
                     "Until its session ends in %1, it is still listed as leader of %3, and writes there wait.",
-                    "세션이 만료될 때까지 %1 동안 %3의 리더로 남아 있고, 그곳의 쓰기는 기다립니다.",
+                    "세션이 만료될 때까지 %1 동안 %3의 리더로 남아 있고, 이 파티션에 대한 쓰기는 대기합니다.",
                 ),
                 _ => (
                     "Until its session ends in %1, it is still listed as leader of %2 partition|s, and their writes wait.",
-                    "세션이 만료될 때까지 %1 동안 파티션 %2개의 리더로 남아 있고, 그 파티션의 쓰기는 기다립니다.",
+                    "세션이 만료될 때까지 %1 동안 파티션 %2개의 리더로 남아 있고, 이 파티션들에 대한 쓰기는 대기합니다.",
                 ),
             };
             let args = [Broker(*broker), Text(&span(lang, *left)), Text(&leads.len()), Code(&list(leads))];
@@ -353,46 +439,45 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             told([en, why], ["%0|이 죽었지만 컨트롤러는 아직 모릅니다.", ko_why], &args)
         }
         Caption::Down { brokers, under_replicated } => told(
-            [
-                if brokers.len() == 1 { "%0 is down." } else { "%0 are down." },
-                "Under-replicated partitions: %1. A power button starts a broker again.",
-            ],
-            ["%0|이 꺼져 있습니다.", "파티션 %1개의 복제본이 부족합니다. 전원 버튼을 누르면 다시 켜집니다."],
+            [if brokers.len() == 1 { "%0 is down." } else { "%0 are down." }, "Under-replicated partitions: %1."],
+            ["%0|이 꺼져 있습니다.", "파티션 %1개의 복제본이 부족합니다."],
             &[Name(&broker_names(lang, brokers)), Text(under_replicated)],
         ),
         Caption::UnderReplicated { partitions } => told(
             [
                 if *partitions == 1 { "One partition is under-replicated." } else { "%0 partitions are under-replicated." },
-                "Every broker runs; not every replica is in sync.",
+                "Every broker is running, but some replicas are not in sync.",
             ],
             ["파티션 %0개의 복제본이 부족합니다.", "브로커는 모두 동작하지만 동기화되지 않은 복제본이 있습니다."],
             &[Text(partitions)],
         ),
         Caption::Paused { broker } => told(
-            ["%0 is paused.", "Its connections stay open, so no other node notices."],
-            ["%0|이 멈춰 있습니다.", "연결이 유지되므로 다른 노드는 알지 못합니다."],
+            ["%0 is paused.", "Its connections stay open, so other nodes notice only when a timeout expires."],
+            ["%0|이 멈춰 있습니다.", "연결이 유지되므로 다른 노드는 타임아웃이 나야 알 수 있습니다."],
             &[Broker(*broker)],
         ),
         Caption::Starting { broker, waits: true } => told(
             ["%0 is starting.", "It can register once its old session has timed out."],
-            ["%0|이 시작합니다.", "이전 세션이 만료돼야 등록됩니다."],
+            ["%0|이 시작하는 중입니다.", "이전 세션이 만료돼야 등록됩니다."],
             &[Broker(*broker)],
         ),
         Caption::Starting { broker, waits: false } => told(
-            ["%0 is starting.", "It is unfenced once it has read the cluster's metadata."],
-            ["%0|이 시작합니다.", "메타데이터를 다 읽으면 클러스터에 합류합니다."],
+            ["%0 is starting.", "It joins the cluster once it has read the metadata."],
+            ["%0|이 시작하는 중입니다.", "메타데이터를 다 읽으면 클러스터에 합류합니다."],
             &[Broker(*broker)],
         ),
-        Caption::Stopping { broker } => {
-            told(["%0 hands its leaderships over before it stops.", ""], ["%0|이 종료하기 전에 리더를 넘깁니다.", ""], &[Broker(*broker)])
-        }
+        Caption::Stopping { broker } => told(
+            ["%0 hands its partitions to other leaders before it stops.", ""],
+            ["%0|이 종료하기 전에 리더를 넘깁니다.", ""],
+            &[Broker(*broker)],
+        ),
         Caption::LinkCut { from, to, one_way, .. } => {
             let (en, ko) = match one_way {
                 true => ("No packets pass from %0 to %1.", "%0에서 %1|로 가는 패킷이 막혔습니다."),
                 false => ("No packets pass between %0 and %1.", "%0|과 %1 사이의 패킷이 막혔습니다."),
             };
             told(
-                [en, "No node is notified of a cut: it shows when a timeout ends."],
+                [en, "Nodes are not told of a cut. They notice it only when a timeout expires."],
                 [ko, "링크가 끊겨도 알림은 없습니다. 타임아웃이 나야 알 수 있습니다."],
                 &[Name(from), Name(to)],
             )
@@ -414,21 +499,21 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
                     ("%0 has nothing to read.", "%0|은 읽을 파티션이 없습니다.")
                 }
                 Waiting::MemberSession { .. } => ("%0 is silent.", "%0|이 응답하지 않습니다."),
-                _ => ("%0 can't read on.", "%0|은 더 읽지 못합니다."),
+                _ => ("%0 can't read any further.", "%0|은 더 읽지 못합니다."),
             };
             (say(lang, en, ko, &[Name(consumer)]), super::waiting(lang, waiting))
         }
         Caption::Unread { group, records, busy } => {
             let (why, ko_why) = match busy {
                 Some(_) => (
-                    "%2 took too long for its last records, so the group dropped it. With its next `poll()` it joins again.",
+                    "%2 took too long to process its last records, so the group removed it. It rejoins with its next `poll()`.",
                     "%2|은 레코드 처리가 너무 오래 걸려 그룹에서 제외됐습니다. 다음 `poll()`에서 다시 합류합니다.",
                 ),
                 None => ("The group has no members.", "그룹에 멤버가 없습니다."),
             };
             let args = [Name(group), Text(records), Name(&busy.as_deref().unwrap_or_default())];
-            let ko = "그룹 %0|을 위해 읽는 컨슈머가 없고, 레코드 %1개가 기다립니다.";
-            told(["Nobody reads for group %0, and %1 record|s wait.", why], [ko, ko_why], &args)
+            let ko = "그룹 %0에 읽는 컨슈머가 없어 레코드 %1개가 쌓여 있습니다.";
+            told(["Group %0 has no active consumer, and %1 unread record|s.", why], [ko, ko_why], &args)
         }
         Caption::Behind { group, records } => told(
             ["Group %0 is %1 records behind.", "Its members have yet to read them."],
@@ -436,21 +521,16 @@ pub fn caption(lang: Lang, caption: &Caption) -> (Rich, Rich) {
             &[Name(group), Text(records)],
         ),
         Caption::NoProducer => told(
-            ["Every replica is in sync, and nobody sends yet.", "Add a producer, or fail a broker."],
-            ["모든 복제본이 동기화됐고, 레코드를 보내는 프로듀서는 아직 없습니다.", "프로듀서를 추가하거나 브로커를 꺼 보세요."],
+            ["Every replica is in sync. There is no producer yet.", ""],
+            ["모든 복제본이 동기화돼 있습니다. 프로듀서는 아직 없습니다.", ""],
             &[],
         ),
-        Caption::NoTopic => told(["There is no topic yet.", "Add one."], ["아직 토픽이 없습니다.", "하나 추가해 보세요."], &[]),
-        Caption::Quiet { partitions, can_send } => {
-            let (next, ko_next) = match can_send {
-                true => ("Click Send, or fail a broker.", "레코드를 보내거나 브로커를 꺼 보세요."),
-                false => ("Fail a broker, and see what your application does.", "브로커를 끄고 애플리케이션이 어떻게 되는지 보세요."),
-            };
-            told(
-                ["All is in sync: %0 partition|s, every replica is in the ISR.", next],
-                ["모두 동기화됨: 파티션 %0개, 모든 복제본이 ISR에 있습니다.", ko_next],
-                &[Text(partitions)],
-            )
-        }
+        Caption::NoTopic => told(["There is no topic yet.", ""], ["아직 토픽이 없습니다.", ""], &[]),
+        Caption::Quiet { .. } => told(["Every replica is in sync.", ""], ["모든 복제본이 동기화돼 있습니다.", ""], &[]),
+        Caption::Streaming { producer } => told(
+            ["%0 keeps sending records. Every replica is in sync.", ""],
+            ["%0|이 레코드를 계속 보내고 있습니다. 모든 복제본이 동기화돼 있습니다.", ""],
+            &[Name(producer)],
+        ),
     }
 }

@@ -12,12 +12,13 @@ use crate::lab::why::{CauseStep, What};
 use crate::scene::flight::RecordSpan;
 use crate::scene::space_time::{Ignored, Line, TooLate};
 use crate::world::World;
+use crate::world::command::Command;
 
 /// What stands beside a moment of the chain, where there is room for a few words. Its lane says who, and the chain says everything.
 pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
-    use Arg::{Broker, Code, Text};
+    use Arg::{Broker, Text};
     let entry = match &moment.what {
-        What::Command(command) => return Some(say(lang, "%0", "%0", &[Code(command)])),
+        What::Command(command) => return act(lang, command),
         What::Fact(entry) => entry,
         What::Outside(..) | What::Timer(..) => return None,
     };
@@ -34,14 +35,30 @@ pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
         Fact::HighWatermarkAdvanced { to, .. } => Some(say(lang, "high watermark %0", "하이 워터마크 %0", &[Text(to)])),
         Fact::FetchIgnored { base_offset, last_offset, leads: true, .. } => {
             let args = [Text(&offsets(*base_offset, *last_offset)), Arg::Name(&world.name(entry.node))];
-            Some(say(lang, "%0 arrives too late: %1 leads now", "%0|이 너무 늦게 도착: 이미 %1|이 리더", &args))
+            Some(say(lang, "%0 arrives too late: %1 leads now", "%0 너무 늦게 도착: 이미 %1|이 리더", &args))
         }
         Fact::FetchIgnored { base_offset, last_offset, .. } => of("ignores %0", "%0 무시", *base_offset, *last_offset),
         Fact::LeaderElected { to: NO_LEADER, .. } => Some(say(lang, "no leader", "리더 없음", &[])),
         Fact::LeaderElected { to, .. } => Some(say(lang, "elects %0", "%0 선출", &[Broker(*to)])),
-        Fact::BrokerFenced { broker, .. } => Some(say(lang, "fences %0", "%0 차단(fence)", &[Broker(*broker)])),
+        Fact::BrokerFenced { broker, .. } => Some(say(lang, "fences %0", "%0 차단", &[Broker(*broker)])),
         _ => None,
     }
+}
+
+/// A few words for a command. Its whole line would run across the messages.
+fn act(lang: Lang, command: &Command) -> Option<Rich> {
+    let (en, ko) = match command {
+        Command::Send { .. } | Command::Produce { .. } => ("sends", "전송"),
+        Command::Kill { .. } => ("is killed", "강제 종료"),
+        Command::PowerLoss { .. } => ("loses power", "전원 꺼짐"),
+        Command::Stop { .. } => ("shuts down", "종료 시작"),
+        Command::Start { .. } => ("starts", "시작"),
+        Command::Pause { .. } => ("is paused", "멈춤"),
+        Command::Cut { .. } => ("link is cut", "링크 끊김"),
+        Command::Fault { .. } => ("fault injected", "장애 주입"),
+        _ => return None,
+    };
+    Some(say(lang, en, ko, &[]))
 }
 
 /// What stands at the bar of a leader.
@@ -83,13 +100,13 @@ pub fn too_late(lang: Lang, world: &World, late: &TooLate) -> (Rich, Rich) {
     let because = match acknowledged {
         Some(client) => say(
             lang,
-            "A leader copies from nobody, so it ignored the record. %0 has an ack for it all the same.",
+            "A leader does not copy from other brokers, so it ignored the record. %0 still has an ack for it.",
             "리더는 다른 브로커에서 복제하지 않으므로 무시했습니다. 그런데도 %0|은 ack를 받았습니다.",
             &[Arg::Name(&world.name(*client))],
         ),
         None => say(
             lang,
-            "A leader copies from nobody, so it ignored the record.",
+            "A leader does not copy from other brokers, so it ignored the record.",
             "리더는 다른 브로커에서 복제하지 않으므로 무시했습니다.",
             &[],
         ),

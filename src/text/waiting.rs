@@ -25,19 +25,19 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
                 )
             } else {
                 say(
-                    "The high watermark of %0 waits for %1 to fetch from offset %2. Without that, a timer removes them from the ISR, not before %3.",
-                    "%0의 하이 워터마크는 %1|이 오프셋 %2|을 요청하기를 기다립니다. 요청이 없으면 %3 이후 타이머가 ISR에서 제외합니다.",
+                    "The high watermark of %0 waits for %1 to fetch from offset %2. A follower that does not is removed from the ISR, at %3 at the earliest.",
+                    "%0의 하이 워터마크는 %1|이 오프셋 %2|을 요청하기를 기다립니다. 요청하지 않으면 %3 이후 ISR에서 제외됩니다.",
                     &args,
                 )
             }
         }
         Waiting::IsrNews { partition, leader, gone } => say(
-            "%2 left the ISR of %0, but its leader, %1, has not heard of that yet. Until then the high watermark stands still.",
+            "%2 left the ISR of %0, but its leader, %1, does not know it yet. Until it does, the high watermark can't advance.",
             "%2|이 %0의 ISR에서 빠졌지만 리더 %1|은 아직 모릅니다. 알게 될 때까지 하이 워터마크가 멈춰 있습니다.",
             &[Code(partition), Broker(*leader), Name(&broker_names(lang, gone))],
         ),
         Waiting::MinIsr { partition, isr, min } => say(
-            "The high watermark of %0 waits for a larger ISR: it has %1, and `min.insync.replicas` is %2.",
+            "The high watermark of %0 waits for a larger ISR: it has %1 replica|s, and `min.insync.replicas` is %2.",
             "%0의 하이 워터마크는 ISR이 커지기를 기다립니다. 지금 %1개이고 `min.insync.replicas`는 %2입니다.",
             &[Code(partition), Text(isr), Text(min)],
         ),
@@ -47,11 +47,11 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
                     ("%0 has no leader, and no replica is eligible to lead.", "%0에는 리더가 없고 리더가 될 수 있는 복제본도 없습니다.")
                 }
                 (_, true, 0) => (
-                    "%0 has no leader. Once %1 is unfenced it is elected, an unclean election whatever `unclean.leader.election.enable` says.",
+                    "%0 has no leader. %1 will be elected once it is unfenced. That is an unclean election, regardless of `unclean.leader.election.enable`.",
                     "%0에는 리더가 없습니다. %1|이 돌아오면 리더로 선출됩니다. `unclean.leader.election.enable` 값과 상관없는 unclean 선출입니다.",
                 ),
                 (_, true, _) => (
-                    "%0 has no leader. Once %1 is unfenced it is elected, an unclean election whatever `unclean.leader.election.enable` says. It lacks %2 acknowledged record|s.",
+                    "%0 has no leader. %1 will be elected once it is unfenced. That is an unclean election, regardless of `unclean.leader.election.enable`. It lacks %2 acknowledged record|s.",
                     "%0에는 리더가 없습니다. %1|이 돌아오면 리더로 선출됩니다. `unclean.leader.election.enable` 값과 상관없는 unclean 선출이고, ack를 받은 레코드 %2개가 로그에 없습니다.",
                 ),
                 (_, false, 0) => (
@@ -68,24 +68,24 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
         Waiting::Session { partition, leader, until } => {
             let until = until.map_or_else(|| "–".to_owned(), clock_at);
             say(
-                "%1 leads %0 and is silent. Its session ends at %2; then another leader can be elected.",
+                "%1, the leader of %0, does not answer. Another leader can be elected when its session expires at %2.",
                 "%0의 리더 %1|이 응답하지 않습니다. 세션이 %2에 만료되면 새 리더를 선출할 수 있습니다.",
                 &[Code(partition), Broker(*leader), Text(&until)],
             )
         }
         Waiting::Copies { partition, adding } => say(
-            "The reassignment of %0 waits until %1 is in the ISR. No timer ends it.",
+            "The reassignment of %0 waits until %1 is in the ISR. There is no timeout.",
             "%0의 재할당은 %1|이 ISR에 들어오기를 기다립니다. 정해진 시한은 없습니다.",
             &[Code(partition), Name(&broker_names(lang, adding))],
         ),
         Waiting::Refused { partition, isr, min } => say(
-            "%0 refuses writes with `acks=all`: its ISR has %1, and `min.insync.replicas` is %2.",
+            "%0 refuses writes with `acks=all`: its ISR has %1 replica|s, and `min.insync.replicas` is %2.",
             "%0|은 `acks=all` 쓰기를 거부합니다. ISR이 %1개이고 `min.insync.replicas`는 %2입니다.",
             &[Code(partition), Text(isr), Text(min)],
         ),
         Waiting::Link { partition, producer, leader } => say(
             "%0 can't reach %1, the leader of %2: packets between them are dropped.",
-            "%0|이 %2의 리더 %1에 닿지 못합니다. 둘 사이의 패킷이 막혔습니다.",
+            "%0|이 %2의 리더 %1에 연결할 수 없습니다. 둘 사이의 패킷이 막혔습니다.",
             &[Name(producer), Broker(*leader), Code(partition)],
         ),
         Waiting::Resent { partition, producer, leader, until } => say(
@@ -94,7 +94,7 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
             &[Name(producer), Broker(*leader), Code(partition), Text(&clock_at(*until))],
         ),
         Waiting::Metadata { partition, producer, former } => say(
-            "%0 still takes %1 for the leader of %2. It asks again after an error or a timeout.",
+            "%0 still thinks that %1 leads %2. It asks again after an error or a timeout.",
             "%0|은 아직 %1|을 %2의 리더로 알고 있습니다. 오류나 타임아웃이 나면 다시 묻습니다.",
             &[Name(producer), Broker(*former), Code(partition)],
         ),
@@ -114,36 +114,38 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
             &[Text(&clock_at(*until))],
         ),
         Waiting::Work { until } => say(
-            "Its application works on the records it has until %0, and only then calls `poll()` for more.",
+            "Its application is processing records until %0, and only then calls `poll()` for more.",
             "애플리케이션이 받은 레코드를 %0까지 처리한 뒤에야 `poll()`로 다음 레코드를 가져옵니다.",
             &[Text(&clock_at(*until))],
         ),
         Waiting::Timeout { broker, until } => say(
-            "%0 lost power without closing any connection. Its request there waits for an answer until it times out at %1.",
-            "%0의 전원이 꺼졌지만 연결은 닫히지 않았습니다. 그곳에 보낸 요청은 %1에 타임아웃될 때까지 응답을 기다립니다.",
+            "%0 lost power without closing any connection. A request to it stays unanswered until it times out at %1.",
+            "%0의 전원이 꺼졌지만 연결은 닫히지 않았습니다. 이 브로커에 보낸 요청은 %1에 타임아웃될 때까지 응답을 기다립니다.",
             &[Broker(*broker), Text(&clock_at(*until))],
         ),
         Waiting::MemberSession { group, partitions, until } => say(
-            "Group %0 has not missed it yet: until its session ends at %1, nobody reads %2.",
+            "Group %0 has not noticed yet. Until its session expires at %1, no member reads %2.",
             "그룹 %0|은 아직 이를 모릅니다. %1에 세션이 만료될 때까지 %2|은 아무도 읽지 않습니다.",
             &[Code(group), Text(&clock_at(*until)), Code(&list(partitions))],
         ),
-        Waiting::Rebalance { group, missing } if missing.is_empty() => {
-            say("Group %0 rebalances: partitions are being assigned.", "그룹 %0 리밸런스 중: 파티션을 할당하고 있습니다.", &[Code(group)])
-        }
+        Waiting::Rebalance { group, missing } if missing.is_empty() => say(
+            "Group %0 is rebalancing: partitions are being assigned.",
+            "그룹 %0 리밸런스 중: 파티션을 할당하고 있습니다.",
+            &[Code(group)],
+        ),
         Waiting::Rebalance { group, missing } => say(
-            "Group %0 rebalances and waits for %1 to join.",
+            "Group %0 is rebalancing and waits for %1 to join.",
             "그룹 %0 리밸런스 중: %1의 참여를 기다립니다.",
             &[Code(group), Name(&list(missing))],
         ),
         Waiting::Release { group, holders } if holders.is_empty() => say(
-            "Partitions of group %0 are changing hands: it gets its own with the next heartbeat.",
-            "그룹 %0의 파티션이 넘어가는 중입니다. 다음 하트비트 때 파티션을 받습니다.",
+            "Group %0 is assigning partitions. This consumer gets its share with a later heartbeat.",
+            "그룹 %0|이 파티션을 할당하는 중입니다. 이 컨슈머는 이후 하트비트 응답으로 파티션을 받습니다.",
             &[Code(group)],
         ),
         Waiting::Release { group, holders } => say(
-            "It waits for partitions that %1 has not given up yet. The rest of group %0 reads on.",
-            "%1|이 아직 반납하지 않은 파티션을 기다립니다. 그룹 %0의 나머지는 계속 읽습니다.",
+            "It waits for partitions that %1 has not given up yet. The rest of group %0 keeps reading.",
+            "%1|이 아직 반납하지 않은 파티션을 기다립니다. 그룹 %0의 다른 멤버는 계속 읽습니다.",
             &[Code(group), Name(&list(holders))],
         ),
         Waiting::GroupType { group, is_share: true } => say(
@@ -161,14 +163,14 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
             "아직 그룹 %0에 참여하지 못했습니다. 그룹의 코디네이터가 먼저 응답해야 합니다.",
             &[Code(group)],
         ),
-        Waiting::Topic => say("No topic that it subscribes to has a partition.", "구독한 토픽 가운데 파티션이 있는 토픽이 없습니다.", &[]),
+        Waiting::Topic => say("None of the topics that it subscribes to exists.", "구독한 토픽이 하나도 존재하지 않습니다.", &[]),
         Waiting::Assignment { group } => say(
-            "Other members of group %0 read all its partitions. It gets one when a member leaves.",
+            "All partitions are assigned to other members of group %0. It can get one when a member leaves.",
             "그룹 %0의 다른 멤버가 모든 파티션을 읽고 있습니다. 멤버가 나가면 파티션을 할당받습니다.",
             &[Code(group)],
         ),
         Waiting::NewPartitions { group, partitions, every } => say(
-            "Nobody in group %0 reads %1 yet. Members ask for new partitions every %2 (`metadata.max.age.ms`).",
+            "No member of group %0 reads %1 yet. Members check for new partitions every %2 (`metadata.max.age.ms`).",
             "그룹 %0에서 아직 아무도 %1|을 읽지 않습니다. 멤버는 %2마다(`metadata.max.age.ms`) 새 파티션을 확인합니다.",
             &[Code(group), Code(&list(partitions)), Text(&span(lang, *every))],
         ),
@@ -178,20 +180,20 @@ pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
             let args = [Code(partition), Code(&id), Text(&until)];
             if until.is_empty() {
                 say(
-                    "`read_committed` hides what follows in %0 until transaction %1 has its marker there.",
+                    "`read_committed` hides the later records of %0 until the marker of transaction %1 is written there.",
                     "%0에 트랜잭션 %1의 마커가 기록될 때까지 `read_committed`로는 그 뒤를 읽을 수 없습니다.",
                     &args,
                 )
             } else {
                 say(
-                    "`read_committed` hides what follows in %0 until transaction %1 ends. From %2 on its coordinator may abort it.",
+                    "`read_committed` hides the later records of %0 until transaction %1 ends. From %2 on, its coordinator may abort it.",
                     "트랜잭션 %1|이 끝날 때까지 `read_committed`로는 %0의 나머지를 읽을 수 없습니다. %2부터는 코디네이터가 중단할 수 있습니다.",
                     &args,
                 )
             }
         }
         Waiting::Records => {
-            say("It has read everything: it waits for new records.", "커밋된 레코드를 모두 읽고 새 레코드를 기다립니다.", &[])
+            say("It has read all committed records and waits for new ones.", "커밋된 레코드를 모두 읽고 새 레코드를 기다립니다.", &[])
         }
     }
 }

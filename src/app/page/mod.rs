@@ -249,8 +249,9 @@ impl Page {
             self.look_took = real;
         }
         self.since_look += real;
+        let is_early = is_playing && self.since_look < LOOK_EVERY.max(REST * self.look_took) && !screen.run.is_caption_outdated();
         self.ask_for_frame(self.is_stale);
-        if !self.is_stale || (is_playing && self.since_look < LOOK_EVERY.max(REST * self.look_took)) {
+        if !self.is_stale || is_early {
             self.paint();
             return false;
         }
@@ -288,7 +289,7 @@ impl Page {
         }
         if !is_past {
             let Screen { run, ui, open, settings, .. } = screen;
-            run.refresh(ui, open, settings.is_embedded, passed);
+            run.refresh(ui, open, settings.is_embedded);
             panels.refresh(screen, passed);
         }
     }

@@ -75,7 +75,7 @@ impl Panels {
         self.what_if.refresh(screen);
         self.alternatives.refresh(screen);
         self.console.refresh(screen);
-        self.questions.refresh(screen, passed);
+        self.questions.refresh(screen);
         self.search.refresh(screen);
         self.odds.refresh(screen);
         self.metrics.refresh(screen);

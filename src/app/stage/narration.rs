@@ -1,15 +1,17 @@
-//! The sentence under the rack: what happens now, and why. The last explanations can be read again.
+//! The sentence under the scene: what happens now, and why. The last explanations can be read again.
 
+use crate::app::act::Selected;
 use crate::app::browser::prefers;
 use crate::app::ui::set_if_changed;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::Question;
-use kafka_playground::scene::caption::{Caption, Narrator, PastCaption, Reading};
-use kafka_playground::scene::flight::FlightView;
+use kafka_playground::scene::caption::Caption;
+use kafka_playground::scene::narrator::{Aside, Narrator, PastCaption};
+use kafka_playground::scene::space_time;
 use kafka_playground::scene::view::ClusterView;
-use kafka_playground::sim::{EPOCH, Micros};
+use kafka_playground::sim::Micros;
 use kafka_playground::text::{self, Lang, Rich};
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
@@ -28,7 +30,7 @@ pub(crate) struct Earlier {
 
 #[derive(Default)]
 pub(crate) struct Narration {
-    narrator: Narrator,
+    pub(crate) narrator: Narrator,
     pub(crate) headline: Rc<Rich>,
     pub(crate) because: Rc<Rich>,
     /// What "Why?" beside it asks.
@@ -38,8 +40,10 @@ pub(crate) struct Narration {
     pub(crate) earlier: Earlier,
     /// Where it stands.
     pub(crate) place: NodeRef,
-    /// For how long the sentence of a question has been there, or one that is read again.
-    read: (Rich, Micros),
+    /// The run is a question's, so the sentence suggests nothing to do.
+    pub(crate) is_question: bool,
+    /// The visitor's record or the failure that was told last.
+    pub(crate) subject: Option<Selected>,
 }
 
 impl Narration {
@@ -52,59 +56,46 @@ impl Narration {
     /// Shows the explanation so many back; 0: the present sentence again.
     pub(crate) fn reread(&mut self, back: usize) {
         self.earlier.back = back;
-        self.read = Default::default();
+        self.narrator.set_aside(None);
     }
 
-    /// Chooses the sentence of this instant, `passed` real microseconds after the last one.
-    pub(crate) fn refresh(
-        &mut self,
-        lang: Lang,
-        player: &Player,
-        (cluster, flights): (&ClusterView, &[FlightView]),
-        rate: u64,
-        passed: i64,
-    ) {
-        let lab = &player.lab;
-        self.survivor = None;
-        if self.shows_earlier(lang, player, passed) {
-            return;
-        }
-        // What made the opening scene was lived before anybody looked.
-        let opened_at = player.opening().checked_sub(1).and_then(|last| lab.commands().get(last)).map_or(EPOCH, |last| last.when.at);
-        let latest = lab.facts().latest().take_while(|entry| entry.at >= opened_at);
-        // Whoever points at a sentence reads it, or is about to press "Why?".
-        self.narrator.is_held = prefers("(hover: hover)")
+    /// Chooses the sentence of this instant.
+    pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, cluster: &ClusterView) {
+        // The pointer is on a sentence while it is read, or before a click on "Why?". A question puts the focus there itself.
+        self.narrator.is_held = !self.is_question
+            && prefers("(hover: hover)")
             && self.place.cast::<Element>().is_some_and(|place| place.matches(":is(:hover, :focus-within)").unwrap_or(false));
-        let reading = |caption: &Caption| -> Reading { text::caption_time(lang, caption) };
-        let caption = self.narrator.say(lab.world(), (cluster, flights), latest, (rate, passed), &reading).clone();
-        if let Caption::Elected { partition, failover: Some(failover), .. } = &caption
-            && failover.lost == 0
-        {
-            self.survivor = failover.kept.map(|position| (partition.clone(), position));
-        }
-        self.tell(lang, &caption);
-    }
-
-    /// Shows an earlier explanation, if one is asked for; while time runs, until it can have been read.
-    fn shows_earlier(&mut self, lang: Lang, player: &Player, passed: i64) -> bool {
-        let happened: Vec<&PastCaption> = self.narrator.told().filter(|told| has_happened(&player.lab, told)).collect();
-        let (count, back) = (happened.len(), self.earlier.back);
-        let told = back.checked_sub(1).and_then(|back| happened.get(back)).map(|told| (told.caption.clone(), told.entry.at));
-        self.earlier = Earlier { count, ..Earlier::default() };
-        let Some((caption, at)) = told else { return false };
-        self.read.1 += passed;
-        if player.playing && self.read.1 >= text::caption_time(lang, &caption).whole {
-            return false;
-        }
-        self.earlier = Earlier { count, back, at };
-        self.tell(lang, &caption);
-        true
-    }
-
-    fn tell(&mut self, lang: Lang, caption: &Caption) {
+        let present = self.narrator.refresh(player, cluster, &|caption| text::caption_time(lang, caption));
+        self.subject = match space_time::subject_of(player.lab.world(), &present) {
+            Some(Question::Record(partition, position)) => Some(Selected::Record(partition, position)),
+            Some(Question::Partition(partition)) => Some(Selected::Partition(partition)),
+            Some(question) => Some(Selected::Why(question)),
+            None => self.subject.take(),
+        };
+        self.survivor = match &present {
+            Caption::Elected { partition, failover: Some(failover), .. } if failover.lost == 0 && self.earlier.back == 0 => {
+                failover.kept.map(|position| (partition.clone(), position))
+            }
+            _ => None,
+        };
+        let caption = self.earlier_caption(lang, player).unwrap_or(present);
         self.why = caption.question();
-        let (headline, because) = text::caption(lang, caption);
+        let (headline, because) = text::caption(lang, &caption, !self.is_question);
         self.say(headline, because);
+    }
+
+    /// The earlier explanation that is asked for. Time waits until it is read, and then it gives way to the present one.
+    fn earlier_caption(&mut self, lang: Lang, player: &Player) -> Option<Caption> {
+        let happened: Vec<&PastCaption> = self.narrator.past().filter(|past| has_happened(&player.lab, past)).collect();
+        let (count, back) = (happened.len(), self.earlier.back);
+        self.earlier = Earlier { count, ..Earlier::default() };
+        let PastCaption { caption, entry } = (*happened.get(back.checked_sub(1)?)?).clone();
+        self.narrator.set_aside(Some(Aside { reading_time: text::caption_time(lang, &caption).whole, last_true_at: entry.at }));
+        if player.playing && self.narrator.is_aside_read() {
+            return None;
+        }
+        self.earlier = Earlier { count, back, at: entry.at };
+        Some(caption)
     }
 
     pub(crate) fn say(&mut self, headline: Rich, because: Rich) {
@@ -112,19 +103,12 @@ impl Narration {
         set_if_changed(&mut self.because, because);
     }
 
-    /// A question said the same while time stood still.
-    pub(crate) fn was_read(&mut self) {
-        self.narrator.was_read();
-    }
-
-    /// Whether time should stand nearly still, so that what is on the screen can be read: a question's own `words`, or else the present sentence.
-    pub(crate) fn needs_time(&mut self, lang: Lang, words: Option<&Rich>, passed: i64) -> bool {
-        let Some(words) = words else { return self.earlier.back > 0 || self.narrator.needs_time() };
-        if self.read.0 != *words {
-            self.read = (words.clone(), 0);
+    /// A question shows `words` of its own until an instant, or none. Time waits for them instead of the sentence.
+    pub(crate) fn recite(&mut self, lang: Lang, words: Option<(&Rich, Micros)>) {
+        if self.earlier.back == 0 {
+            self.narrator
+                .set_aside(words.map(|(words, last_true_at)| Aside { reading_time: text::reading_time(lang, words), last_true_at }));
         }
-        self.read.1 += passed;
-        self.read.1 < text::reading_time(lang, words)
     }
 }
 

@@ -16,9 +16,10 @@ use beside::Beside;
 use charts::ChartsView;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::pair::Pair;
-use kafka_playground::lab::player::{Player, REAL_TIME};
+use kafka_playground::lab::player::Player;
 use kafka_playground::scene::control::fenced_next;
 use kafka_playground::scene::director::{Director, Pace, Reason};
+use kafka_playground::scene::narrator::Narrator;
 use kafka_playground::scene::timeline::{Chronicle, CloseUp, Timeline as Axes, TimelineInput};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{EPOCH, MILLISECOND, Micros, SECOND};
@@ -69,8 +70,6 @@ pub(crate) struct TimelineState {
     difference: Option<Micros>,
     director: Director,
     pub(crate) pace: Pace,
-    /// Something explains what happens, and can't have been read yet.
-    pub(crate) is_reading: bool,
     pub(crate) horizon: Option<Horizon>,
     /// What the space-time view shows; the playhead runs through both.
     pub(crate) close_up: Option<CloseUp>,
@@ -80,25 +79,18 @@ pub(crate) struct TimelineState {
 
 impl TimelineState {
     /// Lets `real` microseconds pass, unless time is paused; true if anything may have changed.
-    pub(crate) fn run(&mut self, session: &mut Session, real: i64) -> bool {
+    pub(crate) fn run(&mut self, session: &mut Session, narrator: &mut Narrator, real: i64) -> bool {
         session.catch_up();
         let player = &mut session.player;
-        if player.is_live() {
-            self.pace = Pace { rate: REAL_TIME, reason: Reason::Live };
-            return true;
-        }
-        if !player.playing {
+        if !player.playing && !player.is_live() {
             // The server's cluster goes on meanwhile.
             return self.director.look_ahead(&player.lab) | player.lab.is_followed();
         }
-        self.director.is_reading = self.is_reading;
-        self.pace = match session.speed {
-            Speed::Fixed(rate) if !player.lab.is_followed() => {
-                player.frame(real, rate);
-                Pace { rate, reason: Reason::Fixed }
-            }
-            Speed::Director | Speed::Fixed(_) => self.director.drive(player, real),
+        let fixed = match session.speed {
+            Speed::Fixed(rate) if !player.lab.is_followed() => Some(rate),
+            Speed::Director | Speed::Fixed(_) => None,
         };
+        self.pace = narrator.play(player, &mut self.director, fixed, real);
         true
     }
 

@@ -110,7 +110,7 @@ impl QuestionsState {
             _ => {}
         }
         let (run, is_story) = (&mut screen.run, self.phase().is_some());
-        (run.timeline.is_story, run.why.is_story) = (is_story, is_story);
+        (run.timeline.is_story, run.why.is_story, run.narration.is_question) = (is_story, is_story, is_story);
         run.timeline.horizon = self.horizon(&run.session.borrow().player.lab);
         turn.is_some()
     }

@@ -26,6 +26,7 @@ use kafka_playground::lab::why::{CauseStep, Question as Cause, why};
 use kafka_playground::lab::{Lab, Prefix};
 use kafka_playground::question::index::{self, Entry, Section, titles};
 use kafka_playground::question::{Choice, Question, QuestionError, Run, Texts, Thing};
+use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, Rich, question_decided, question_of};
 use kafka_playground::world::World;
 use own::OwnRunQuestion;
@@ -93,8 +94,8 @@ pub(crate) struct QuestionsState {
     own: Option<OwnRunQuestion>,
     has_asked_own: bool,
     view: Rc<AskedView>,
-    /// Its story is told in its own words, not by the narration.
-    has_own_words: bool,
+    /// The last instant of the sentence that its story tells in its own words, if it tells one.
+    own_words_until: Option<Micros>,
 }
 
 impl QuestionsState {
@@ -379,7 +380,7 @@ impl QuestionsState {
     }
 
     /// Renews what the panels show, and what lies over the run.
-    pub(crate) fn refresh(&mut self, screen: &mut Screen, passed: i64) {
+    pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let (run, lang) = (&mut screen.run, screen.ui.lang);
         self.refresh_view(lang, &run.session.borrow().player.lab, [&run.narration.headline, &run.narration.because]);
         let phase = self.phase();
@@ -395,17 +396,17 @@ impl QuestionsState {
         // A question that asks, or has its answer, lets time stand still by itself.
         let has_stopped = self.view().is_some_and(|view| view.phase != Phase::Plays);
         if has_stopped {
-            run.narration.was_read();
+            run.narration.narrator.skip();
         }
-        run.timeline.is_reading = !has_stopped && run.narration.needs_time(lang, self.story(), passed);
+        run.narration.recite(lang, self.own_words_until.map(|until| (&self.view.caption, until)));
     }
 
     /// Renews what is said of the open question; `narration` is the caption where it has none.
     fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: [&Rich; 2]) {
+        self.own_words_until = None;
         if let Some(own) = &self.own {
             let mut view = own.view(lang);
-            self.has_own_words = view.phase != Phase::Plays;
-            if !self.has_own_words {
+            if view.phase == Phase::Plays {
                 view.caption = Rich::sentences(narration.map(Rich::clone));
             }
             set_if_changed(&mut self.view, view);
@@ -416,8 +417,8 @@ impl QuestionsState {
         let caption = match asked.phase {
             Phase::Asks => text("ask"),
             Phase::Plays => {
-                let said = asked.run.says(lab.now()).and_then(|key| words.get(key));
-                self.has_own_words = said.is_some();
+                let (said, until) = asked.run.says(lab.now()).and_then(|(key, until)| Some((words.get(key)?, until))).unzip();
+                self.own_words_until = until;
                 said.unwrap_or_else(|| Rich::sentences(narration.map(Rich::clone)))
             }
             Phase::Decided => text("why"),
@@ -453,11 +454,6 @@ impl QuestionsState {
     /// The open question as its panels show it.
     fn view(&self) -> Option<&Rc<AskedView>> {
         (self.asked.is_some() || self.own.is_some()).then_some(&self.view)
-    }
-
-    /// The sentence of its story that is told now, if it has one of its own.
-    fn story(&self) -> Option<&Rich> {
-        self.view().filter(|_| self.has_own_words).map(|view| &view.caption)
     }
 
     /// What can be clicked on the scene as an answer.

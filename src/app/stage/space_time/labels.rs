@@ -4,7 +4,7 @@ use super::view::{DiagramProps, Plane, ends, spots};
 use kafka_playground::scene::measure::{Face, fitted, lines, width};
 use kafka_playground::scene::path::n;
 use kafka_playground::scene::space_time::Line;
-use kafka_playground::text::{Kind, space_time as say};
+use kafka_playground::text::space_time as say;
 use yew::prelude::*;
 
 /// How far from its moment a label may stand on phones, in CSS pixels.
@@ -15,7 +15,6 @@ struct Label {
     at: f64,
     lane: usize,
     text: String,
-    is_code: bool,
 }
 
 pub(super) fn labels(props: &DiagramProps, plane: Plane) -> Html {
@@ -23,17 +22,16 @@ pub(super) fn labels(props: &DiagramProps, plane: Plane) -> Html {
     let run = &shown.run;
     let told = run.moments.iter().zip(&shown.beside).filter_map(|(place, words)| {
         let (place, words) = (place.as_ref()?, words.as_ref()?);
-        let is_code = words.0.iter().all(|piece| piece.kind == Kind::Code);
-        Some(Label { at: f64::from(axis.x(place.at)), lane: place.lane, text: words.text(), is_code })
+        Some(Label { at: f64::from(axis.x(place.at)), lane: place.lane, text: words.text() })
     });
     let ignored = run.lines.iter().filter(|line| !line.is_cause).filter_map(|line| {
         let text = say::ignored(ui.lang, line.ignored?, &run.lanes[line.lanes.1].name);
-        Some(Label { at: f64::from(axis.x(line.seen_at)), lane: line.lanes.1, text, is_code: false })
+        Some(Label { at: f64::from(axis.x(line.seen_at)), lane: line.lanes.1, text })
     });
     let labels = told.chain(ignored);
     if !plane.is_down {
         let mut taken = Vec::new();
-        return labels.filter_map(|label| below(&label, plane, &mut taken)).collect();
+        return labels.filter_map(|label| below(&label, plane, plane.pixels(f64::from(props.end)), &mut taken)).collect();
     }
     let number = |(at, lane, moved): (f64, f64, f64)| {
         let middle = plane.pixels(at) + moved;
@@ -46,16 +44,16 @@ pub(super) fn labels(props: &DiagramProps, plane: Plane) -> Html {
 /// What is taken: a row or a column, from where and to where, in CSS pixels.
 type Taken = Vec<(usize, f64, f64)>;
 
-/// In one of two rows below its lane.
-fn below(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
-    let from = plane.pixels(label.at);
-    let to = from + width(&label.text, Face::Mono, 11.0) + 8.0;
+/// In one of two rows below its lane. It ends before `right`, where the diagram does.
+fn below(label: &Label, plane: Plane, right: f64, taken: &mut Taken) -> Option<Html> {
+    let (moment, room) = (plane.pixels(label.at), width(&label.text, Face::Sans, 11.0) + 8.0);
+    let from = moment.min(right - room).max(0.0);
+    let to = from + room;
     let is_free = |row: &usize| !taken.iter().any(|(other, start, end)| other == row && *start < to && from < *end);
     let row = [2 * label.lane, 2 * label.lane + 1].into_iter().find(is_free)?;
     taken.push((row, from, to));
-    let class = classes!("text-11", label.is_code.then_some("mono"));
     let y = if row % 2 == 0 { "22" } else { "37" };
-    Some(plane.at(label.at, label.lane as f64, html! { <text {class} x="2" {y}>{ &label.text }</text> }))
+    Some(plane.at(label.at, label.lane as f64, html! { <text class="text-11" x={n(from - moment + 2.0)} {y}>{ &label.text }</text> }))
 }
 
 /// The column beside a lane: after it, or before the last one.
@@ -67,9 +65,8 @@ fn column(lane: usize, plane: Plane) -> usize {
 fn between(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
     const LINE: f64 = 12.0;
     let column = column(label.lane, plane);
-    let face = if label.is_code { Face::Mono } else { Face::Sans };
     let room = plane.column() - 16.0;
-    let lines = lines(&label.text, face, 10.0, room);
+    let lines = lines(&label.text, Face::Sans, 10.0, room);
     let (moment, height) = (plane.pixels(label.at), LINE * lines.len() as f64 + 2.0);
     let mut from = moment;
     while let Some((.., end)) = taken.iter().find(|(other, start, end)| *other == column && *start < from + height && from < *end) {
@@ -80,10 +77,9 @@ fn between(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
     }
     taken.push((column, from, from + height));
     let (x, anchor) = if column < label.lane { ("-7", "end") } else { ("7", "start") };
-    let class = classes!("text-10", label.is_code.then_some("mono"));
     let line = |(at, line): (usize, String)| {
         let y = n(from - moment + LINE * (at + 1) as f64 - 2.0);
-        html! { <text class={class.clone()} {x} {y} text-anchor={anchor}>{ fitted(&line, face, 10.0, room) }</text> }
+        html! { <text class="text-10" {x} {y} text-anchor={anchor}>{ fitted(&line, Face::Sans, 10.0, room) }</text> }
     };
     Some(plane.at(label.at, label.lane as f64, lines.into_iter().enumerate().map(line).collect()))
 }

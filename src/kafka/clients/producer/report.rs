@@ -124,6 +124,12 @@ impl Producer {
         all.into_iter().map(|(_, batch)| batch.report()).collect()
     }
 
+    /// Whether an attempt to send this record has failed. Only the latest batches that have ended are remembered.
+    pub fn has_retried(&self, record: RecordId) -> bool {
+        let mut all = self.accumulator.batches().map(|(_, batch)| batch).chain(self.ended.iter().map(|batch| &**batch));
+        all.any(|batch| batch.attempts > 0 && batch.records.iter().any(|appended| appended.id == record))
+    }
+
     /// How many bytes of `buffer.memory` are taken.
     pub fn memory_bytes(&self) -> i64 {
         self.accumulator.memory_bytes()

@@ -1,0 +1,258 @@
+//! Reads how far a record has come on its way from its producer to its ack. It looks only at the world, so a copy of the world tells how long a
+//! step will last.
+
+use crate::kafka::errors::{ErrorCode, Exception};
+use crate::kafka::protocol::{Request, Response};
+use crate::kafka::record::{RecordBatch, RecordId, TopicPartition, is_internal};
+use crate::sim::NodeId;
+use crate::world::World;
+use crate::world::fate::{Answer, OffsetAndEpoch, Sent};
+use std::rc::Rc;
+
+/// A record that was sent by a command, and that the caption follows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Followed {
+    pub id: RecordId,
+    pub key: Option<Rc<str>>,
+}
+
+/// How a caption names records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Records {
+    Followed(Followed),
+    /// Other records that have no offset yet.
+    Count(usize),
+    /// Another record, by its offset.
+    At(i64),
+}
+
+/// Records, and the step of their way that the picture shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Journey {
+    pub records: Records,
+    pub partition: TopicPartition,
+    /// The producer, or the consumer in [`Step::Reading`]. Empty for other records than the followed one while brokers copy them.
+    pub client: Rc<str>,
+    pub step: Step,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// A produce request is in flight. `leads` is false if the producer doesn't know yet that this broker no longer leads.
+    Sending {
+        to: i32,
+        leads: bool,
+        retried: bool,
+    },
+    /// A fetch response is in flight. `only` names the follower if no other one has the record or is getting it. `waits` if the ack depends on it.
+    Copying {
+        leader: i32,
+        only: Option<i32>,
+        waits: bool,
+    },
+    /// A fetch request is in flight, which tells the leader that the follower has the record.
+    Confirming {
+        leader: i32,
+    },
+    /// The produce response is in flight.
+    Answering {
+        broker: i32,
+        error: ErrorCode,
+    },
+    /// A fetch response is in flight to a consumer.
+    Reading {
+        broker: i32,
+    },
+    /// Nothing carries the record at this instant, and nothing blocks it. `retried` after a failed attempt.
+    Pending {
+        retried: bool,
+    },
+    Blocked(Obstacle),
+    Acknowledged {
+        position: Option<OffsetAndEpoch>,
+        retried: bool,
+    },
+    /// It was sent with acks=0.
+    Unasked,
+    Failed(Exception),
+}
+
+/// Why a record can't get its ack.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Obstacle {
+    NoLeader,
+    /// The leader is down or paused.
+    Leader(i32),
+    /// The link between the producer and this leader is cut.
+    Link(i32),
+    /// This follower is in the ISR and lacks the record, but it is down, paused or cut off.
+    Follower(i32),
+    /// The ISR is smaller than `min.insync.replicas`.
+    MinIsr {
+        isr: usize,
+        min: usize,
+    },
+}
+
+impl Step {
+    pub fn is_in_flight(&self) -> bool {
+        matches!(
+            self,
+            Step::Sending { .. } | Step::Copying { .. } | Step::Confirming { .. } | Step::Answering { .. } | Step::Reading { .. }
+        )
+    }
+
+    pub fn is_last(&self) -> bool {
+        matches!(self, Step::Acknowledged { .. } | Step::Unasked | Step::Failed(_))
+    }
+
+    /// Of several messages in flight, the caption is about the one with the lowest rank.
+    fn rank(&self) -> u8 {
+        match self {
+            Step::Answering { .. } => 0,
+            Step::Sending { .. } => 1,
+            Step::Copying { .. } => 2,
+            Step::Confirming { .. } => 3,
+            _ => 4,
+        }
+    }
+}
+
+impl Journey {
+    /// The same records' journey as it is in a later world.
+    pub fn now(&self, world: &World) -> Option<Journey> {
+        if let Records::Followed(followed) = &self.records { of_followed(world, followed) } else { of_any(world) }
+    }
+}
+
+/// Where the followed record is. `None` if its producer is gone, or if it was lost after its ack.
+pub fn of_followed(world: &World, followed: &Followed) -> Option<Journey> {
+    let node = NodeId(followed.id.producer);
+    let producer = world.producer(node).filter(|producer| world.is_up(node) && producer.client.has_sent(followed.id))?;
+    let sent = world.ledger.sends(node).rfind(|sent| sent.record == followed.id)?;
+    let (retried, needs_all) = (producer.client.has_retried(followed.id), producer.client.config().acks == -1);
+    let flying = in_flight(world, Some(sent)).map(|journey| match journey.step {
+        Step::Sending { to, leads, .. } => Step::Sending { to, leads, retried },
+        Step::Copying { leader, only, .. } => Step::Copying { leader, only, waits: needs_all },
+        step => step,
+    });
+    let step = match sent.answer {
+        Answer::Acknowledged(Some(position)) if world.ledger.fate(&sent.partition, position).lost => return None,
+        Answer::Acknowledged(position) => Step::Acknowledged { position, retried },
+        Answer::Failed { error } => Step::Failed(error),
+        Answer::Unasked => flying.filter(|step| matches!(step, Step::Sending { .. })).unwrap_or(Step::Unasked),
+        Answer::Sent { .. } | Answer::Appended(_) => match (flying, obstacle(world, sent, needs_all)) {
+            (Some(step @ Step::Answering { error: ErrorCode::None, .. }), _) => step,
+            // Retries fail again and again for the same reason, which says more than each of them.
+            (Some(_), Some(obstacle @ Obstacle::MinIsr { .. })) if retried => Step::Blocked(obstacle),
+            (Some(step), _) => step,
+            (None, Some(obstacle)) => Step::Blocked(obstacle),
+            (None, None) => Step::Pending { retried },
+        },
+    };
+    Some(Journey { records: Records::Followed(followed.clone()), partition: sent.partition.clone(), client: producer.name.clone(), step })
+}
+
+/// The most notable message in flight that concerns any record.
+pub fn of_any(world: &World) -> Option<Journey> {
+    in_flight(world, None)
+}
+
+fn obstacle(world: &World, sent: &Sent, needs_all: bool) -> Option<Obstacle> {
+    let registration = world.metadata()?.partition(&sent.partition)?;
+    let (leader, isr) = (registration.leader, &registration.isr);
+    let is_silent = |broker: i32| !world.is_up(NodeId(broker)) || world.is_paused(NodeId(broker));
+    let is_cut = |node: i32| world.network.link(NodeId(node), NodeId(leader)).cut || world.network.link(NodeId(leader), NodeId(node)).cut;
+    let min = (world.min_insync_replicas(&sent.partition.topic) as usize).min(registration.replicas.len());
+    if leader < 0 {
+        Some(Obstacle::NoLeader)
+    } else if is_silent(leader) {
+        Some(Obstacle::Leader(leader))
+    } else if is_cut(sent.record.producer) {
+        Some(Obstacle::Link(leader))
+    } else if needs_all && isr.len() < min {
+        Some(Obstacle::MinIsr { isr: isr.len(), min })
+    } else {
+        let position = sent.appended.filter(|position| needs_all && !world.ledger.is_committed(&sent.partition, *position))?;
+        let state = world.brokers.get(&leader)?.replicas.get(&sent.partition)?.leader()?;
+        let is_unconfirmed = |id: i32| state.followers.get(&id).is_some_and(|follower| follower.log_end_offset <= position.offset);
+        let follower = isr.iter().copied().find(|id| *id != leader && (is_silent(*id) || is_cut(*id)) && is_unconfirmed(*id));
+        follower.filter(|_| has(world, leader, &sent.partition, position.offset)).map(Obstacle::Follower)
+    }
+}
+
+/// Whether a broker's log reaches beyond an offset.
+fn has(world: &World, broker: i32, partition: &TopicPartition, offset: i64) -> bool {
+    world.brokers.get(&broker).and_then(|broker| broker.log(partition)).is_some_and(|log| log.end_offset() > offset)
+}
+
+/// The most notable message in flight that concerns a record, or any record.
+fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
+    let is_wanted = |partition: &TopicPartition| sent.map_or(!is_internal(&partition.topic), |sent| sent.partition == *partition);
+    let carries = |batch: &RecordBatch| sent.is_none_or(|sent| batch.records.simulated().iter().any(|(_, r)| r.id == Some(sent.record)));
+    let leads = |broker: NodeId, partition: &TopicPartition| {
+        world.is_up(broker) && world.metadata().and_then(|image| image.partition(partition)).is_some_and(|of| of.leader == broker.0)
+    };
+    let mut found: Vec<(Journey, NodeId)> = Vec::new();
+    for (flight, request, response) in world.messages().filter(|(flight, ..)| !flight.held && world.network.is_awaited(flight)) {
+        let (from, to) = (flight.from, flight.to);
+        let mut add = |partition: &TopicPartition, records: Records, client: Option<NodeId>, step: Step| {
+            let client = client.map(|client| world.name(client)).unwrap_or_default();
+            found.push((Journey { records, partition: partition.clone(), client, step }, to));
+        };
+        match (request, response) {
+            (Request::Produce { batches, .. }, _) => {
+                for (partition, batch) in batches.iter().filter(|(partition, batch)| is_wanted(partition) && carries(batch)) {
+                    let records = Records::Count(batch.records.len());
+                    match response {
+                        None if world.is_up(to) => {
+                            add(partition, records, Some(from), Step::Sending { to: to.0, leads: leads(to, partition), retried: false });
+                        }
+                        Some(Response::Produce(answers)) => {
+                            if let Some((_, error, ..)) = answers.iter().find(|(of, ..)| of == partition) {
+                                add(partition, records, Some(to), Step::Answering { broker: from.0, error: *error });
+                            }
+                        }
+                        _ => {}
+                    }
+                }
+            }
+            (Request::Fetch(fetch), Some(Response::Fetch(fetched))) if world.is_up(to) => {
+                for fetched in fetched.iter().filter(|fetched| is_wanted(&fetched.partition)) {
+                    let (partition, Some(batch)) = (&fetched.partition, fetched.batches.iter().find(|batch| carries(batch))) else {
+                        continue;
+                    };
+                    // A batch may begin before the fetch offset.
+                    let asked = fetch.partitions.iter().find(|of| of.partition == *partition).map_or(0, |of| of.fetch_offset);
+                    let records = Records::At(batch.base_offset.max(asked));
+                    if fetch.replica.is_some() && leads(from, partition) {
+                        add(partition, records, None, Step::Copying { leader: from.0, only: Some(to.0), waits: false });
+                    } else if fetch.replica.is_none() && sent.is_none() {
+                        add(partition, records, Some(to), Step::Reading { broker: from.0 });
+                    }
+                }
+            }
+            (Request::Fetch(fetch), None) if fetch.replica.is_some() && world.is_up(from) => {
+                for asked in fetch.partitions.iter().filter(|asked| is_wanted(&asked.partition) && leads(to, &asked.partition)) {
+                    let Some(replica) = world.brokers.get(&to.0).and_then(|leader| leader.replicas.get(&asked.partition)) else { continue };
+                    let offset = sent.map_or(Some(asked.fetch_offset - 1), |sent| Some(sent.appended?.offset));
+                    let confirmed = replica.high_watermark..asked.fetch_offset.min(replica.log.end_offset());
+                    if let Some(offset) = offset.filter(|offset| confirmed.contains(offset)) {
+                        add(&asked.partition, Records::At(offset), None, Step::Confirming { leader: to.0 });
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+    let (mut journey, to) = found.iter().min_by_key(|(journey, _)| journey.step.rank())?.clone();
+    if let (Step::Copying { leader, only, .. }, Records::At(offset)) = (&mut journey.step, &journey.records) {
+        let partition = &journey.partition;
+        let is_sent_to = |id: i32| found.iter().any(|(other, to)| to.0 == id && other.partition == *partition && other.step.rank() == 2);
+        let copies = |id: &i32| ![*leader, to.0].contains(id) && (is_sent_to(*id) || has(world, *id, partition, *offset));
+        if world.brokers.keys().any(copies) {
+            *only = None;
+        }
+    }
+    Some(journey)
+}

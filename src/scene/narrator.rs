@@ -1,0 +1,344 @@
+//! Decides which caption is shown, and lets time wait until it is read. The visitor's record comes first, then what has just happened to the
+//! cluster, then the cluster's state.
+
+use super::caption::{self, Caption, is_news};
+use super::cursor::Cursor;
+use super::director::{Director, Pace, Reason};
+use super::journey::{self, Followed, Journey, Records, Step};
+use super::pacer::Pacer;
+use super::view::ClusterView;
+use crate::kafka::fact::Fact;
+use crate::lab::Lab;
+use crate::lab::lookahead::last_instant_before;
+use crate::lab::player::{LONGEST_FRAME, Player, REAL_TIME, Rate};
+use crate::sim::{EPOCH, Micros, SECOND};
+use crate::world::World;
+use crate::world::trace::{Cause, Entry};
+use std::collections::VecDeque;
+use std::mem::{Discriminant, discriminant};
+use std::rc::Rc;
+
+/// How many explanations are kept to be read again.
+const MAX_PAST_CAPTIONS: usize = 8;
+/// How many of the latest facts are read at once. More happen only at high speeds, and before a jump of the playhead.
+const MAX_FACTS_READ: u64 = 1_000;
+/// A fact that waits for its turn is dropped after this much cluster time.
+const MAX_NEWS_AGE: Micros = SECOND;
+/// Up to this fixed speed, a hop lasts long enough for a caption of its own.
+const SLOW_MOTION: Rate = REAL_TIME / 200;
+
+/// How long the words of a caption need, in real microseconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Reading {
+    pub headline: Micros,
+    /// The headline and its reason.
+    pub whole: Micros,
+}
+
+/// An explanation that was shown before, and the fact that it tells.
+#[derive(Clone, Debug)]
+pub struct PastCaption {
+    pub caption: Caption,
+    pub entry: Rc<Entry>,
+}
+
+/// Words that stand in the caption's place: those of a question, or an earlier explanation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Aside {
+    /// In real microseconds.
+    pub reading_time: Micros,
+    pub last_true_at: Micros,
+}
+
+/// Captions of one kind differ only in their names and numbers.
+type Kind = (Discriminant<Caption>, Option<Discriminant<Step>>);
+
+fn kind(caption: &Caption) -> Kind {
+    (discriminant(caption), caption.journey().map(|journey| discriminant(&journey.step)))
+}
+
+/// Whether it tells an election whose outcome is not known yet. In a moment the new leader takes over, which shows what was lost.
+fn is_unfinished(caption: &Caption) -> bool {
+    matches!(caption, Caption::Elected { failover: None, .. })
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Narrator {
+    pacer: Pacer<Caption>,
+    aside: Pacer<Aside>,
+    /// The fact that the caption explains, if it explains one.
+    explains: Option<Rc<Entry>>,
+    /// Whether time waits for the caption. It doesn't for a description of the cluster's state.
+    is_awaited: bool,
+    /// The last instant at which the caption is known to hold, and how many commands the run had when that was found.
+    last_true: Option<(Micros, usize)>,
+    /// The pointer or the focus is on the caption: it stays as long as it is true, unless the visitor acts.
+    pub is_held: bool,
+    /// The fixed speed of the last frame; `None` if the director chose it.
+    fixed: Option<Rate>,
+    /// The newest record that a command sent, and the steps of its way that have been read.
+    followed: Option<(Followed, Vec<Step>)>,
+    news: Vec<Rc<Entry>>,
+    cursor: Cursor,
+    past: VecDeque<PastCaption>,
+    /// Kinds of captions that have been read in full. Of these, time waits only for the headline.
+    known: Vec<Kind>,
+}
+
+impl Narrator {
+    /// Plays a frame of `real` microseconds, at a `fixed` speed or at the director's. Only the director lets time wait.
+    pub fn play(&mut self, player: &mut Player, director: &mut Director, fixed: Option<Rate>, real: Micros) -> Pace {
+        self.fixed = fixed;
+        let pace = if player.is_live() {
+            self.fixed = Some(REAL_TIME);
+            Pace { rate: REAL_TIME, reason: Reason::Live }
+        } else if let Some(rate) = fixed {
+            player.frame(real, rate);
+            Pace { rate, reason: Reason::Fixed }
+        } else {
+            (player.limit, director.unread) = self.limit(&player.lab);
+            let pace = director.drive(player, real);
+            player.limit = None;
+            pace
+        };
+        self.pacer.elapse(real.min(LONGEST_FRAME));
+        self.aside.elapse(real.min(LONGEST_FRAME));
+        pace
+    }
+
+    /// The value for [`Player::limit`], and how much reading time is left.
+    fn limit(&mut self, lab: &Lab) -> (Option<Micros>, Micros) {
+        if let Some(aside) = self.aside.caption() {
+            return (self.aside.limit(aside.last_true_at), self.aside.unread());
+        }
+        let is_awaited = self.is_awaited && !self.pacer.is_read();
+        if !is_awaited && self.followed.is_none() {
+            return (None, 0);
+        }
+        let known = self.last_true.filter(|(at, commands)| lab.now() <= *at && *commands == lab.commands().len());
+        let at = known.map_or_else(|| self.find_last_true(lab), |(at, _)| at);
+        self.last_true = Some((at, lab.commands().len()));
+        // After the reading time a frame still ends where the record's next step begins, so that no step is skipped.
+        self.pacer.limit(at).filter(|_| is_awaited).map_or((Some(at + 1), 0), |limit| (Some(limit), self.pacer.unread()))
+    }
+
+    /// Simulates ahead until a record takes its next step, or until something happens that may make the caption false.
+    fn find_last_true(&self, lab: &Lab) -> Micros {
+        let before = self.journey(lab.world());
+        let is_told_with_it = |entry: &Entry| {
+            let is_alike = |told: &Rc<Entry>| discriminant(&told.fact) == discriminant(&entry.fact) && told.subject() != entry.subject();
+            entry.cause != Cause::Command && self.explains.as_ref().is_some_and(is_alike)
+        };
+        // The caption of a message in flight depends on nothing but the journey.
+        let is_in_flight = self.pacer.caption().and_then(Caption::journey).is_some_and(|journey| journey.step.is_in_flight());
+        last_instant_before(lab, &|world, facts| {
+            let interrupts =
+                |entry: &Entry| followed(world, entry).is_some() || !is_in_flight && is_news(&entry.fact) && !is_told_with_it(entry);
+            facts.iter().any(interrupts) || self.journey(world) != before
+        })
+    }
+
+    /// The journey that the caption follows.
+    fn journey(&self, world: &World) -> Option<Journey> {
+        match &self.followed {
+            Some((followed, _)) => journey::of_followed(world, followed),
+            None => self.pacer.caption()?.journey()?.now(world),
+        }
+    }
+
+    /// Whether [`Narrator::refresh`] is needed before the next picture is shown. This is cheap enough for every frame.
+    pub fn is_outdated(&self, lab: &Lab) -> bool {
+        let (world, facts) = (lab.world(), lab.facts());
+        let Some(next) = self.cursor.next(facts) else { return true };
+        let has_moved_on = match self.pacer.caption() {
+            Some(Caption::Record(shown)) => shown.now(world).as_ref() != Some(shown),
+            Some(Caption::Injected { .. }) => false,
+            _ => self.journey(world).is_some_and(|journey| journey.step.is_in_flight()),
+        };
+        has_moved_on
+            || self.aside.is_read() && self.aside.caption().is_some_and(|aside| aside.last_true_at < lab.now())
+            || self.last_true.is_some_and(|(at, _)| at < lab.now())
+            || facts.since(next).any(|(_, entry)| is_news(&entry.fact) || followed(world, entry).is_some())
+    }
+
+    /// Chooses the caption for the playhead. `view` is what the picture shows there.
+    pub fn refresh(&mut self, player: &Player, view: &ClusterView, reading: &dyn Fn(&Caption) -> Reading) -> Caption {
+        let world = player.lab.world();
+        self.last_true.take_if(|(at, _)| *at < world.now);
+        self.note_read();
+        self.read_facts(player);
+        let present = self.pacer.caption().and_then(|shown| shown.now(world, view));
+        if let Some((entry, shown)) = self.explains.clone().zip(present.as_ref().filter(|shown| !is_unfinished(shown))) {
+            self.drop_news_of(world, view, &entry, shown);
+        }
+        let (caption, explains, is_awaited) = self.choose(player, view, present);
+        let is_same_entry = explains.as_ref().map(Rc::as_ptr) == self.explains.as_ref().map(Rc::as_ptr);
+        if is_same_entry && self.pacer.caption().is_some_and(|shown| shown.goes_on_as(&caption)) {
+            self.pacer.update(caption.clone());
+            return caption;
+        }
+        self.leave();
+        let (time, is_known) = (reading(&caption), self.known.contains(&kind(&caption)));
+        self.pacer.show(caption.clone(), if is_known { time.headline } else { time.whole });
+        // A stream is refused again and again.
+        let is_passing = is_known && matches!(caption, Caption::Refused { .. }) || is_unfinished(&caption);
+        (self.explains, self.is_awaited) = (explains, is_awaited && !is_passing);
+        caption
+    }
+
+    /// The caption to show, the fact that it explains, and whether time waits for it. `present` is the caption on the screen, if it still holds.
+    fn choose(&mut self, player: &Player, view: &ClusterView, present: Option<Caption>) -> (Caption, Option<Rc<Entry>>, bool) {
+        let world = player.lab.world();
+        let journey = self.followed.as_ref().and_then(|(followed, _)| journey::of_followed(world, followed));
+        let is_read = |journey: &Journey| self.followed.as_ref().is_some_and(|(_, read)| read.contains(&journey.step));
+        let is_unread = journey.as_ref().is_some_and(|journey| !is_read(journey) && journey.step != Step::Pending { retried: false });
+        let is_in_flight = journey.as_ref().is_some_and(|journey| journey.step.is_in_flight());
+        let journey = journey.filter(|journey| is_unread || !journey.step.is_last());
+        if journey.is_none() {
+            self.followed = None;
+        }
+        let news = self.next_news(world, view, journey.as_ref());
+        let is_act = |entry: &Rc<Entry>| entry.cause == Cause::Command;
+        let stays = self.is_held || !self.pacer.is_read() && (self.explains.is_some() || self.is_awaited);
+        let present = present.filter(|_| stays && !news.as_ref().is_some_and(|(entry, _)| is_act(entry)));
+        // The record has priority, except over what the visitor has just done to a message.
+        let is_injected = |caption: &Caption| matches!(caption, Caption::Injected { .. });
+        let is_about_message = present.as_ref().is_some_and(is_injected) && !self.pacer.is_read()
+            || news.as_ref().is_some_and(|(entry, caption)| is_act(entry) && is_injected(caption));
+        // While nothing happens to it, there is time for what has happened to the cluster: that is often why it can go on.
+        let is_idle = journey.as_ref().is_some_and(|journey| matches!(journey.step, Step::Pending { .. }));
+        let is_new = self.followed.as_ref().is_some_and(|(_, read)| read.is_empty());
+        let is_first = (is_unread && !is_idle || is_in_flight || is_new) && !is_about_message;
+        match (journey, present, news) {
+            (Some(journey), ..) if is_first => (Caption::Record(journey), None, is_unread),
+            (_, Some(present), _) if self.explains.is_some() => (present, self.explains.clone(), true),
+            (None, Some(present), _) => (present, None, self.is_awaited),
+            (.., Some((entry, caption))) => (caption, Some(entry), true),
+            (Some(journey), ..) => (Caption::Record(journey), None, is_unread),
+            (None, ..) => {
+                // Other records pass too quickly for a caption of each hop, so time waits for each kind of step only once.
+                let is_slow = !player.playing || self.fixed.is_some_and(|rate| rate <= SLOW_MOTION);
+                let caption = caption::of_instant(world, view, &|hop| is_slow || self.fixed.is_none() && !self.known.contains(&kind(hop)));
+                let is_awaited = caption.journey().is_some();
+                (caption, None, is_awaited)
+            }
+        }
+    }
+
+    /// Shows other words in the caption's place, or the caption again. Time waits for them as for a caption.
+    pub fn set_aside(&mut self, aside: Option<Aside>) {
+        match aside {
+            Some(aside) => self.aside.show(aside, aside.reading_time),
+            None => self.aside = Pacer::default(),
+        }
+    }
+
+    pub fn is_aside_read(&self) -> bool {
+        self.aside.is_read()
+    }
+
+    /// The caption was explained elsewhere while time stood still.
+    pub fn skip(&mut self) {
+        self.pacer.skip();
+    }
+
+    /// The explanations before this one, latest first.
+    pub fn past(&self) -> impl Iterator<Item = &PastCaption> {
+        self.past.iter().rev()
+    }
+
+    /// Forgets the present caption, because the playhead was moved.
+    pub fn moved(&mut self) {
+        self.leave();
+        let (past, known) = (std::mem::take(&mut self.past), std::mem::take(&mut self.known));
+        *self = Narrator { past, known, fixed: self.fixed, ..Narrator::default() };
+    }
+
+    /// Another run is played: each kind of caption gets its full time again.
+    pub fn begin_again(&mut self) {
+        self.known.clear();
+    }
+
+    /// Remembers the caption once its reading time is over.
+    fn note_read(&mut self) {
+        let Some(shown) = self.pacer.caption() else { return };
+        let is_read = self.pacer.is_read();
+        if is_read && !self.known.contains(&kind(shown)) {
+            self.known.push(kind(shown));
+        }
+        if let Some((Journey { records: Records::Followed(told), step, .. }, (followed, read))) =
+            shown.journey().zip(self.followed.as_mut())
+            && told == followed
+            && (is_read || !self.is_awaited)
+            && !read.contains(step)
+        {
+            read.push(step.clone());
+        }
+    }
+
+    /// Takes the caption off the screen. An explanation is kept to be read again.
+    fn leave(&mut self) {
+        let shown = std::mem::take(&mut self.pacer).caption().cloned();
+        self.last_true = None;
+        let Some((caption, entry)) = shown.zip(self.explains.take()) else { return };
+        // After a jump back it was told once more.
+        self.past.retain(|past| !Rc::ptr_eq(&past.entry, &entry));
+        let place = self.past.partition_point(|past| past.entry.step <= entry.step);
+        self.past.insert(place, PastCaption { caption, entry });
+        if self.past.len() > MAX_PAST_CAPTIONS {
+            self.past.pop_front();
+        }
+    }
+
+    /// Reads the facts since the last call. After a jump, only those count that a viewer would just have seen.
+    fn read_facts(&mut self, player: &Player) {
+        let (lab, facts) = (&player.lab, player.lab.facts());
+        let next = self.cursor.next(facts).filter(|_| self.pacer.caption().is_some());
+        let is_recent = |entry: &Rc<Entry>| lab.now() - entry.at <= MAX_NEWS_AGE;
+        self.news.retain(|entry| next.is_some() && is_recent(entry));
+        self.followed.take_if(|_| next.is_none());
+        // Nothing is told of how the scene was set up.
+        let opened_at = player.opening().checked_sub(1).and_then(|last| lab.commands().get(last)).map_or(EPOCH, |last| last.when.at);
+        let first = next.unwrap_or(0).max(facts.end().saturating_sub(MAX_FACTS_READ));
+        for (_, entry) in facts.since(first).filter(|(_, entry)| entry.at >= opened_at) {
+            let is_seen = next.is_some() || is_recent(entry);
+            if let Some(followed) = followed(lab.world(), entry) {
+                (self.followed, self.last_true) = (Some((followed, Vec::new())), None);
+            }
+            match &entry.fact {
+                Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } if !is_seen => {
+                    self.followed.take_if(|(followed, _)| followed.id == *record);
+                }
+                fact if is_seen && (is_news(fact) || matches!(fact, Fact::ProduceRefused { .. })) => self.news.push(entry.clone()),
+                _ => {}
+            }
+        }
+        self.cursor = Cursor::after(facts);
+    }
+
+    /// The explanation whose turn it is: the most important one, and of equal ones that about the followed record's partition.
+    fn next_news(&self, world: &World, view: &ClusterView, journey: Option<&Journey>) -> Option<(Rc<Entry>, Caption)> {
+        let explained = |entry: &Rc<Entry>| Some((entry.clone(), caption::of_fact(world, view, &self.news, entry)?.now(world, view)?));
+        let concerns = |entry: &Entry| journey.is_some_and(|journey| entry.fact.partition() == Some(&journey.partition));
+        // The record's own caption says that it is refused.
+        let all = self.news.iter().rev().filter(|entry| !(concerns(entry) && matches!(entry.fact, Fact::ProduceRefused { .. })));
+        all.filter_map(explained).max_by_key(|(entry, caption)| (caption.weight(), concerns(entry)))
+    }
+
+    /// An explanation stands for the facts of the same step, and for facts of its kind that come with it. Each act is told by itself.
+    fn drop_news_of(&mut self, world: &World, view: &ClusterView, entry: &Rc<Entry>, caption: &Caption) {
+        let all = std::mem::take(&mut self.news);
+        let is_told = |news: &Rc<Entry>| {
+            let is_same = |other: Caption| kind(&other) == kind(caption);
+            let comes_with = || news.step == entry.step || caption::of_fact(world, view, &all, news).is_some_and(is_same);
+            Rc::ptr_eq(news, entry) || news.cause != Cause::Command && comes_with()
+        };
+        self.news = all.iter().filter(|news| !is_told(news)).cloned().collect();
+    }
+}
+
+/// The record that a command sent, if that is what a fact says.
+fn followed(world: &World, entry: &Entry) -> Option<Followed> {
+    let Fact::RecordSent { record, key, .. } = &entry.fact else { return None };
+    world.is_by_hand(*record).then(|| Followed { id: *record, key: key.clone() })
+}

@@ -1,0 +1,476 @@
+//! The caption describes what the picture shows, at every frame: time waits for it, and the visitor's record comes first.
+//!
+//! The tests read the English sentences as a visitor would, and compare them with the picture, the logs and the facts. They ask neither
+//! `scene::journey` nor `RecordLedger`, which the sentences come from.
+
+use kafka_playground::kafka::errors::ErrorCode;
+use kafka_playground::kafka::fact::Fact;
+use kafka_playground::kafka::protocol::{Request, Response};
+use kafka_playground::kafka::record::{RecordBatch, RecordId, TopicPartition};
+use kafka_playground::lab::player::{OPENING, Player, REAL_TIME, Rate};
+use kafka_playground::question::{FILES, Question, Texts};
+use kafka_playground::scene::caption::Caption;
+use kafka_playground::scene::director::Director;
+use kafka_playground::scene::flight::{FlightView, Payload, flights};
+use kafka_playground::scene::memory::Memory;
+use kafka_playground::scene::narrator::{Aside, Narrator};
+use kafka_playground::scene::read::{ViewOptions, view};
+use kafka_playground::scene::view::{BrokerState, ClusterView, PartitionView};
+use kafka_playground::sim::rng::Rng;
+use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use kafka_playground::text::{self, Lang, Rich};
+use kafka_playground::world::World;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+const FRAME: Micros = 20 * MILLISECOND;
+const STREAM: &str = "rate p1 orders 1/3s key=banana,cherry,mango";
+
+/// The lab without its DOM. It calls the library as the page does.
+#[derive(Clone)]
+pub(crate) struct Screen {
+    pub(crate) player: Player,
+    pub(crate) narrator: Narrator,
+    director: Director,
+    memory: Memory,
+    pub(crate) caption: Caption,
+    pub(crate) lang: Lang,
+    fixed: Option<Rate>,
+    /// How often the page renews what stands, unless the narrator asks for it sooner. A slow machine does so less often.
+    look_every: Micros,
+    since_look: Micros,
+}
+
+impl Screen {
+    pub(crate) fn of(mut player: Player) -> Screen {
+        player.playing = true;
+        let (narrator, director, memory) = Default::default();
+        let (caption, lang, look_every) = (Caption::NoTopic, Lang::En, 100 * MILLISECOND);
+        let mut screen = Screen { player, narrator, director, memory, caption, lang, fixed: None, look_every, since_look: 0 };
+        screen.look();
+        screen
+    }
+
+    pub(crate) fn opening() -> Screen {
+        Screen::of(Player::open(OPENING).expect("the opening scene"))
+    }
+
+    fn view(&mut self) -> ClusterView {
+        self.memory.follow(self.player.lab.facts());
+        view(self.player.lab.world(), &self.memory, &ViewOptions::default())
+    }
+
+    fn look(&mut self) {
+        let view = self.view();
+        self.caption = self.narrator.refresh(&self.player, &view, &|caption| text::caption_time(self.lang, caption));
+        self.since_look = 0;
+    }
+
+    pub(crate) fn press(&mut self, line: &str) {
+        self.player.line(line).unwrap_or_else(|error| panic!("{line}: {error}"));
+        self.look();
+    }
+
+    fn frame(&mut self, real: Micros) {
+        if self.player.playing {
+            self.narrator.play(&mut self.player, &mut self.director, self.fixed, real);
+            self.since_look += real;
+            if self.since_look >= self.look_every || self.narrator.is_outdated(&self.player.lab) {
+                self.look();
+            }
+        }
+    }
+
+    fn said(&self) -> String {
+        let (headline, because) = text::caption(Lang::En, &self.caption, false);
+        Rich::sentences([headline, because]).text()
+    }
+
+    /// Plays so many real seconds. Returns the captions, each in its last form and with how long it was on the screen.
+    pub(crate) fn watch(&mut self, seconds: i64) -> Vec<(Caption, Micros)> {
+        let mut told: Vec<(Caption, Micros)> = Vec::new();
+        let headline = |caption: &Caption| text::caption(Lang::En, caption, false).0;
+        for _ in 0..seconds * SECOND / FRAME {
+            match told.last_mut().filter(|(last, _)| headline(last) == headline(&self.caption)) {
+                Some((last, shown)) => (*last, *shown) = (self.caption.clone(), *shown + FRAME),
+                None => told.push((self.caption.clone(), FRAME)),
+            }
+            self.frame(FRAME);
+        }
+        told
+    }
+
+    /// The headlines of the next seconds that stay long enough to be read.
+    fn story(&mut self, seconds: i64) -> Vec<String> {
+        let told = self.watch(seconds).into_iter().filter(|(caption, shown)| *shown >= text::caption_time(self.lang, caption).headline);
+        told.map(|(caption, _)| text::caption(Lang::En, &caption, false).0.text()).collect()
+    }
+}
+
+const APPLE: [&str; 5] = [
+    "p1 sends apple to broker-2, the leader of orders-1.",
+    "The followers fetch apple from the leader, broker-2.",
+    "A follower's next fetch tells broker-2 that it has apple.",
+    "The ack for apple is on its way from broker-2 to p1.",
+    "p1 has the ack for apple.",
+];
+
+#[test]
+fn the_newest_record_is_told_step_by_step_to_its_ack() {
+    // Why: after a click on Send, the caption went on about other records, seconds behind the picture.
+    for (lang, before) in
+        [(Lang::En, None), (Lang::Ko, None), (Lang::En, Some(STREAM)), (Lang::En, Some("send p1 orders key=lime value=1"))]
+    {
+        let mut screen = Screen { lang, ..Screen::opening() };
+        if let Some(line) = before {
+            screen.press(line);
+            screen.watch(4);
+        }
+        screen.press("send p1 orders key=apple value=1");
+        assert!(screen.said().contains("apple"), "{}", screen.said());
+        assert_eq!(screen.story(25)[..5], APPLE, "{lang:?} after {before:?}");
+    }
+}
+
+#[test]
+fn a_stream_does_not_wait_for_captions() {
+    // Why: with seconds of reading for each hop of each record, the lab would crawl.
+    let mut screen = Screen::opening();
+    screen.press(STREAM);
+    screen.watch(30);
+    let before = screen.player.lab.now();
+    assert_eq!(screen.story(30), ["p1 keeps sending records. Every replica is in sync."]);
+    assert!(screen.player.lab.now() - before > 12 * SECOND, "{} ms", (screen.player.lab.now() - before) / MILLISECOND);
+}
+
+#[test]
+fn a_lost_message_is_told_with_its_retry() {
+    // Why: the retry is what losing a message teaches, and it was only in the log.
+    for (step, part) in [(0, "A Produce request from p1 was lost."), (3, "The response to a Produce request from p1 was lost.")] {
+        let mut screen = Screen::opening();
+        screen.press("send p1 orders key=apple value=1");
+        while !screen.said().starts_with(APPLE[step]) {
+            screen.frame(FRAME);
+        }
+        let hint = text::caption(Lang::En, &screen.caption, true).1.text();
+        assert_eq!(hint.contains("Click a record in flight"), step == 0, "{hint}");
+        screen.press(["lose request p1 2", "lose response p1 2"][step.min(1)]);
+        let story = screen.story(40);
+        assert_eq!(story[0], part);
+        assert!(story.contains(&"p1 sends apple again, to broker-2, the leader of orders-1.".to_owned()), "{story:#?}");
+        assert!(story.contains(&"The retry worked: p1 has the ack for apple.".to_owned()), "{story:#?}");
+    }
+}
+
+#[test]
+fn a_record_that_waits_for_a_dead_leader_is_told_with_the_election() {
+    // Why: the record has priority, but without the election its story would make no sense.
+    let mut screen = Screen::opening();
+    screen.press("kill 2");
+    screen.press("send p1 orders key=apple value=1");
+    let story = screen.story(45);
+    let elected = "The controller (not ZooKeeper) chose broker-3 to lead orders-1. Nothing acknowledged was lost.";
+    let place = |sentence: &str| story.iter().position(|told| told.ends_with(sentence)).unwrap_or_else(|| panic!("{sentence}: {story:#?}"));
+    let places = ["p1 is waiting for the ack for apple.", elected, "broker-3, the leader of orders-1.", APPLE[4]].map(place);
+    assert!(places.is_sorted(), "{story:#?}");
+}
+
+/// The visitor's newest record, as the facts tell it.
+#[derive(Clone, Debug)]
+struct Newest {
+    id: RecordId,
+    key: String,
+    partition: TopicPartition,
+    retried: bool,
+    acknowledged: Option<i64>,
+    failed: bool,
+}
+
+#[derive(Default)]
+struct Witness {
+    newest: Option<Newest>,
+    /// The partitions for which a write was refused.
+    refused: BTreeSet<TopicPartition>,
+    seen: usize,
+}
+
+/// What is on the screen in one frame, and the world behind it.
+struct Picture<'a> {
+    world: &'a World,
+    view: &'a ClusterView,
+    flights: &'a [FlightView],
+}
+
+impl Picture<'_> {
+    /// Whether a message of this kind is drawn on its way.
+    fn flies(&self, is_it: impl Fn(&FlightView, &Request, Option<&Response>) -> bool) -> bool {
+        let drawn = |id: u64| self.flights.iter().find(|drawn| drawn.id == id && !drawn.held && !drawn.unread);
+        self.world.messages().any(|(flight, request, response)| drawn(flight.id).is_some_and(|drawn| is_it(drawn, request, response)))
+    }
+
+    fn state(&self, broker: i32) -> Option<BrokerState> {
+        self.view.broker(broker).map(|broker| broker.state)
+    }
+
+    fn offset_on(&self, broker: i32, record: &Newest) -> Option<i64> {
+        let log = self.world.brokers.get(&broker)?.log(&record.partition)?;
+        log.batches(0, log.end_offset()).flat_map(|batch| batch.iter()).find(|(_, stored)| stored.id == Some(record.id)).map(|(at, _)| at)
+    }
+}
+
+fn carries(request: &Request, partition: Option<&TopicPartition>, record: Option<&Newest>) -> bool {
+    let Request::Produce { batches, .. } = request else { return false };
+    let has = |batch: &RecordBatch| record.is_none_or(|record| batch.iter().any(|(_, sent)| sent.id == Some(record.id)));
+    batches.iter().any(|(of, batch)| partition.is_none_or(|partition| of == partition) && has(batch))
+}
+
+impl Witness {
+    fn follow(&mut self, player: &Player) {
+        for entry in player.lab.all_facts().range(self.seen..player.lab.happened()) {
+            match (&entry.fact, &mut self.newest) {
+                (Fact::RecordSent { record, partition, key, .. }, newest) if key.as_ref().is_none_or(|key| !STREAM.contains(&**key)) => {
+                    let (key, partition) = (key.as_deref().unwrap_or("the record").to_owned(), partition.clone());
+                    *newest = Some(Newest { id: *record, key, partition, retried: false, acknowledged: None, failed: false });
+                }
+                (Fact::BatchRetried { partition, .. }, Some(newest)) => newest.retried |= *partition == newest.partition,
+                (Fact::RecordAcknowledged { record, offset, .. }, Some(newest)) if *record == newest.id => newest.acknowledged = *offset,
+                (Fact::RecordFailed { record, .. }, Some(newest)) => newest.failed |= *record == newest.id,
+                (Fact::ProduceRefused { partition, .. }, _) => _ = self.refused.insert(partition.clone()),
+                _ => {}
+            }
+        }
+        self.seen = player.lab.happened();
+    }
+
+    /// Each phrase that a caption may have, and whether it would be true of what the caption names.
+    fn claims(&self, picture: &Picture, said: &str) -> Vec<(&'static str, bool)> {
+        let Picture { view, .. } = picture;
+        let words: Vec<&str> = said.split([' ', ',', '.', ':']).collect();
+        let brokers: Vec<i32> = words.iter().filter_map(|word| word.strip_prefix("broker-")?.parse().ok()).collect();
+        let (first, last) = (brokers.first().copied().unwrap_or(0), brokers.last().copied().unwrap_or(0));
+        let offset: Option<i64> = words.iter().find_map(|word| word.split_once('@')?.1.parse().ok());
+        let mine =
+            self.newest.as_ref().filter(|newest| format!("{said} ").replace(['.', ',', ':'], " ").contains(&format!(" {} ", newest.key)));
+        // Other records have an offset or a count. "The record" also stands in reasons.
+        let is_other = offset.is_some() || words.windows(2).any(|pair| pair[0].parse::<u32>().is_ok() && pair[1].starts_with("record"));
+        let mine = mine.filter(|_| !is_other);
+        let named = words.iter().find_map(|word| view.partitions().find(|p| word.split('@').next() == Some(&p.partition.to_string())));
+        let column = named.or_else(|| view.partition(&mine?.partition));
+        let partition = column.map(|column| &column.partition);
+        let is_column = |test: &dyn Fn(&PartitionView) -> bool| column.is_some_and(test);
+        let leads = |broker: i32| is_column(&|column| column.leader == Some(broker));
+        let is_down = |broker: i32| picture.state(broker) == Some(BrokerState::Down);
+        let is_fenced = |broker: i32| view.broker(broker).is_some_and(|broker| broker.fenced);
+        let is_known = is_other || mine.is_some_and(|mine| partition == Some(&mine.partition));
+        let is_open = is_known && mine.is_some_and(|mine| mine.acknowledged.is_none() && !mine.failed);
+        let offset = offset.or_else(|| picture.offset_on(last, mine?));
+        let fetched = |flight: &FlightView| {
+            let Payload::FetchResponse(spans) = &flight.payload else { return false };
+            let has = |from: i64, count: i64| offset.is_some_and(|offset| (from..from + count).contains(&offset));
+            flight.from.0 == last
+                && spans.iter().any(|span| Some(&span.partition) == partition && has(span.offset.unwrap_or(0), span.records))
+        };
+        let answers = |is_good: bool| {
+            picture.flies(|flight, request, response| {
+                let Some(Response::Produce(answers)) = response else { return false };
+                let is_it = |(of, error, ..): &(TopicPartition, ErrorCode, _, _)| {
+                    carries(request, Some(of), mine) && is_good == (*error == ErrorCode::None)
+                };
+                flight.from.0 == first && answers.iter().any(is_it)
+            })
+        };
+        let confirms = picture.flies(|flight, request, response| {
+            let Request::Fetch(fetch) = request else { return false };
+            let asks_on = fetch.partitions.iter().any(|p| Some(&p.partition) == partition && offset.is_some_and(|at| at < p.fetch_offset));
+            response.is_none() && flight.to.0 == first && view.broker(flight.from.0).is_some() && asks_on
+        });
+        let is_sent =
+            picture.flies(|flight, request, response| response.is_none() && flight.to.0 == first && carries(request, partition, mine));
+        let has_number = |before: &str, number: i64| said.contains(&format!("{before} {number}."));
+        let is_retried = mine.is_some_and(|mine| mine.retried);
+        vec![
+            ("p1 is sending ", is_open),
+            ("p1 sends ", is_known && is_sent),
+            (" again, to ", is_retried),
+            (", the leader of ", leads(first)),
+            (" no longer leads ", !leads(first)),
+            (
+                " from the leader, ",
+                is_known && leads(last) && !is_down(last) && picture.flies(|f, _, _| fetched(f) && view.broker(f.to.0).is_some()),
+            ),
+            (" fetches ", picture.flies(|flight, _, _| fetched(flight) && flight.to.0 == first)),
+            (" gets its ack once ", is_open),
+            (" next fetch tells ", is_known && leads(first) && confirms),
+            (" is on its way from ", is_known && answers(true)),
+            (" that writing ", is_known && answers(false)),
+            (
+                " reads ",
+                picture.flies(|flight, _, _| fetched(flight) && view.client_name(flight.to).is_some_and(|name| **name == *words[0])),
+            ),
+            (
+                " has the ack for ",
+                is_known && mine.and_then(|mine| mine.acknowledged).is_some_and(|offset| has_number("at offset", offset)),
+            ),
+            ("The retry worked", is_retried),
+            (" so it tries again", is_open && is_retried),
+            (" is waiting for the ack ", is_open),
+            (" does not answer", is_down(first)),
+            (" still counts as in sync ", is_down(first) && is_column(&|column| column.isr.contains(&first)) && !leads(first)),
+            (" and has only ", is_column(&|column| column.under_min_isr && has_number("has only", column.isr.len() as i64))),
+            (" has given up on ", mine.is_some_and(|mine| mine.failed)),
+            (" has no leader", is_column(&|column| column.leader.is_none())),
+            (" chose ", leads(first) && !is_down(first)),
+            (" is down", is_down(first)),
+            (" are down", brokers.iter().all(|broker| is_down(*broker))),
+            (" does not know it yet", !is_fenced(first)),
+            (" still listed as leader of orders", leads(first)),
+            ("controller fences ", is_fenced(first)),
+            ("controller unfences ", !is_fenced(first) && !is_down(first)),
+            (" is starting", picture.state(first) == Some(BrokerState::Starting)),
+            (" left the ISR of ", is_column(&|column| !column.isr.contains(&first))),
+            (" in the ISR of ", is_column(&|column| brokers.iter().all(|broker| column.isr.contains(broker)))),
+            (" truncated its log of ", is_column(&|column| column.log_on(first).is_some())),
+            (" was refused", partition.is_some_and(|partition| self.refused.contains(partition))),
+            (" under-replicated.", view.health.under_replicated > 0),
+            (" is rebalancing", view.groups.iter().any(|group| group.is_rebalancing() || group.state.is_none())),
+            ("Every replica is in sync", view.health.under_replicated == 0 && view.brokers.iter().all(|broker| !is_down(broker.id))),
+            (" keeps sending", view.producers[0].rate.is_some()),
+        ]
+    }
+
+    /// What is wrong with a caption, if anything. Notes which phrases were compared.
+    fn refute(&self, picture: &Picture, said: &str, compared: &mut BTreeSet<&'static str>) -> Option<String> {
+        let mut claims = self.claims(picture, said);
+        claims.retain(|(phrase, _)| said.contains(phrase));
+        compared.extend(claims.iter().map(|(phrase, _)| phrase));
+        if let Some((phrase, _)) = claims.iter().find(|(_, holds)| !holds) {
+            return Some(format!("{phrase:?} is false"));
+        }
+        let is_flying = |newest: &&Newest| {
+            picture.flies(|flight, request, response| {
+                carries(request, None, Some(newest)) && (response.is_some() || picture.world.is_up(flight.to))
+            })
+        };
+        // Retries that are refused again and again are not told one by one.
+        let is_hopeless = |newest: &Newest| newest.retried && picture.view.partition(&newest.partition).is_some_and(|of| of.under_min_isr);
+        match self.newest.as_ref().filter(is_flying).filter(|newest| !is_hopeless(newest)) {
+            Some(newest) if !said.contains(&newest.key) => Some(format!("{} is in flight", newest.key)),
+            _ => claims.is_empty().then(|| "the test knows no phrase of it".to_owned()),
+        }
+    }
+}
+
+/// Presses a control of the opening scene, and says which.
+fn press_any(screen: &mut Screen, rng: &mut Rng) -> String {
+    let world = screen.player.lab.world();
+    let line = match rng.below(12) {
+        0..=4 => format!("send p1 orders {}value=1", ["key=apple ", "key=lime ", "key=fig ", "key=plum ", ""][rng.below(5) as usize]),
+        5..=8 => {
+            let broker = 1 + rng.below(3) as i32;
+            format!("{} {broker}", if world.is_up(NodeId(broker)) { "kill" } else { "start" })
+        }
+        9 => if screen.view().producers[0].rate.is_some() { "rate p1 off" } else { STREAM }.to_owned(),
+        _ => {
+            screen.player.playing = !screen.player.playing;
+            screen.look();
+            return "pause or play".to_owned();
+        }
+    };
+    screen.press(&line);
+    line
+}
+
+/// Phrases that need a rare order of presses, or a wait of minutes.
+const RARE: &[&str] = &[" no longer leads ", " has given up on ", " truncated its log of ", " under-replicated.", " is rebalancing"];
+
+#[test]
+fn whatever_is_pressed_the_caption_describes_the_picture() {
+    // Why: visitors press in any order and at any moment, and they believe the caption.
+    const RUNS: u64 = 2_000;
+    let opening = Screen::opening();
+    let (mut compared, mut wrong, mut frames) = (BTreeSet::new(), Vec::new(), 0);
+    'runs: for seed in 0..RUNS {
+        let mut rng = Rng::stream(seed, "presses");
+        let (mut screen, mut script) = (opening.clone(), Vec::new());
+        let mut witness = Witness { seen: screen.player.lab.happened(), ..Witness::default() };
+        // At a fixed speed time does not wait, and the caption must hold all the same.
+        screen.fixed = [None, None, None, Some(REAL_TIME / 250), Some(REAL_TIME), Some(3 * REAL_TIME)][rng.below(6) as usize];
+        screen.look_every = (100 + 300 * rng.below(2) as i64) * MILLISECOND;
+        let mut checked = (0, Caption::NoTopic);
+        for _ in 0..2 + rng.below(6) {
+            let pressed = press_any(&mut screen, &mut rng);
+            let wait = [3, 30, 120][rng.below(3) as usize];
+            let wait = rng.below(wait);
+            script.push(format!("{pressed}, {wait} frames"));
+            for frame in 0..=wait {
+                if frame > 0 {
+                    screen.frame([FRAME, 5 * FRAME, 5 * FRAME][rng.below(3) as usize]);
+                }
+                let step = screen.player.lab.world().step;
+                if frame > 0 && (step, &screen.caption) == (checked.0, &checked.1) {
+                    continue;
+                }
+                (checked, frames) = ((step, screen.caption.clone()), frames + 1);
+                witness.follow(&screen.player);
+                let (view, said, world) = (screen.view(), screen.said(), screen.player.lab.world());
+                if let Some(why) = witness.refute(&Picture { world, view: &view, flights: &flights(world) }, &said, &mut compared) {
+                    wrong.push(format!("seed {seed}, speed {:?}: {said:?}: {why}, in frame {frame} after {script:?}", screen.fixed));
+                    continue 'runs;
+                }
+            }
+        }
+    }
+    println!("{frames} different frames");
+    assert!(wrong.is_empty(), "{} runs have a false caption:\n{}", wrong.len(), wrong[..wrong.len().min(12)].join("\n"));
+    // A sentence with other words would no longer be compared with anything.
+    let mut screen = opening;
+    let (view, world) = (screen.view(), screen.player.lab.world());
+    let phrases = Witness::default().claims(&Picture { world, view: &view, flights: &[] }, "").into_iter().map(|(phrase, _)| phrase);
+    let unsaid: Vec<_> = phrases.filter(|phrase| !compared.contains(phrase) && !RARE.contains(phrase)).collect();
+    assert!(unsaid.is_empty(), "no run says {unsaid:?}");
+}
+
+#[test]
+fn no_question_plays_with_a_false_or_hasty_caption() {
+    // Why: while a consumer's assignment was in flight, the caption said that it had nothing to read, which backed the wrong answer.
+    let shelf = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("www/questions")).expect("the questions");
+    let (mut wrong, mut played) = (BTreeSet::new(), 0);
+    for folder in shelf.map(|entry| entry.expect("a folder").path()).filter(|path| path.is_dir()) {
+        let question = Question::parse(&Texts(FILES.map(|file| std::fs::read_to_string(folder.join(file)).ok()))).expect("a question");
+        let (run, name) = (question.run().expect("its run"), folder.file_name().unwrap_or_default().display().to_string());
+        let mut screen = Screen::of(Player::of(run.lab.clone()));
+        let (mut real, mut reciting) = (0, None::<(Aside, Micros)>);
+        while screen.player.lab.now() < run.decided_at {
+            let own = run.says(screen.player.lab.now()).and_then(|(key, last_true_at)| {
+                Some(Aside { reading_time: text::reading_time(Lang::En, &question.words(Lang::En).get(key)?), last_true_at })
+            });
+            if let Some((before, since)) = reciting.take_if(|(before, _)| Some(*before) != own)
+                && real - since < before.reading_time
+            {
+                wrong.insert(format!("{name}: its own sentence is gone after {} ms", (real - since) / MILLISECOND));
+            }
+            reciting = reciting.or(own.map(|own| (own, real)));
+            screen.narrator.set_aside(own);
+            let said = screen.said();
+            if ["Click", "Add ", "witch a broker", "button"].iter().any(|hint| said.contains(hint)) {
+                wrong.insert(format!("{name}: {said}"));
+            }
+            if let Some((consumer, _)) = said.split_once(" has nothing to read") {
+                // It is false if partitions are on their way to the consumer.
+                let mut world = screen.player.lab.world().clone();
+                world.advance_to(world.now + 10 * MILLISECOND);
+                let later = view(&world, &Memory::default(), &ViewOptions::default());
+                let was_told = screen.player.lab.world().messages().any(|(flight, ..)| *world.name(flight.to) == *consumer);
+                let reads = later.consumers().any(|other| *other.name == *consumer && !other.positions.is_empty());
+                if reads && was_told || said.contains("None of the topics") && !later.topics.is_empty() {
+                    wrong.insert(format!("{name}: {said}"));
+                }
+            }
+            screen.frame(5 * FRAME);
+            real += 5 * FRAME;
+            assert!(real < 600 * SECOND, "{name} does not end");
+        }
+        played += 1;
+    }
+    assert!(played >= 30 && wrong.is_empty(), "of {played} questions: {wrong:#?}");
+}
