@@ -10,6 +10,7 @@ use kafka_playground::search::report::{Question, Report, Share};
 use kafka_playground::search::{Search, SearchError};
 use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
+use kafka_playground::text::odds::{margin, result};
 use kafka_playground::text::search::outcome_of;
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -326,7 +327,7 @@ fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
     let mut inquiry = Inquiry::new(Task::Search(question(&scenario, &[Kind::Stop, Kind::Kill], 2))).expect("a question");
     let Some(News::Remedies(tried)) = std::iter::from_fn(|| inquiry.advance(|| 0)).last() else { panic!("no remedies") };
     let all = tried.iter().find(|tried| tried.setting == "acks=all").expect("acks=all");
-    assert_eq!(outcome_of(Lang::En, all), "helps, but still breaks with 2 faults");
+    assert_eq!(outcome_of(Lang::En, all), "helps, but not against 2 faults");
 }
 
 #[test]
@@ -363,6 +364,49 @@ fn a_rolling_restart_loses_records_now_and_then() {
     // The record is lost once its leader acknowledges it alone, a moment before the next leader turns out to lack it.
     let (decided_at, lost_at) = (odds.decided_at(lost).expect("an instant"), lost.lost_at.expect("a loss"));
     assert!((lost_at - SECOND..=lost_at).contains(&decided_at), "{decided_at} of {lost_at}");
+}
+
+#[test]
+fn the_traffic_of_the_odds_is_the_same_whenever_they_are_asked_for() {
+    // Why: the chance of a loss differs by partition and grows with the rate. Records without keys all went to whichever partition the producer
+    // stuck to, and a producer that had just been reopened sent twice as many as it was told to.
+    let start = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2/2,1\nproducer p acks=1\nrate p t 1/3s\nwait 1s\n");
+    for since in ["", "wait 7s\n", "close p\nproducer p acks=1\n"] {
+        let mut odds = Odds::new(&format!("{start}{since}"), &Plan { rate: Some(10), ..Plan::RESTART }, Share::ALL).expect("a plan");
+        while odds.outcomes().is_empty() {
+            odds.advance(100_000);
+        }
+        let lab = Player::open(&odds.outcomes()[0].scenario).expect("a scenario").lab;
+        let began = lab.commands().iter().rfind(|given| given.command.to_string().starts_with("rate")).expect("a stream").when.at;
+        let expected = ((lab.now() - began) * 10 / SECOND) as u64;
+        let world = lab.world();
+        let acknowledged: Vec<u64> = world.partitions(&"t".into()).iter().map(|partition| world.ledger.acknowledged(partition)).collect();
+        assert!(acknowledged.iter().sum::<u64>().abs_diff(expected) < 10, "{since}: {acknowledged:?} of {expected}");
+        assert!(acknowledged.iter().all(|count| *count > expected / 4), "{since}: {acknowledged:?}");
+    }
+}
+
+#[test]
+fn the_bars_are_named_after_the_acks_that_producers_have_now() {
+    // Why: after a producer was switched to acks=1, its bars had no heading.
+    let settings = |producers: &str| {
+        let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\n{producers}\nwait 1s\n");
+        let mut inquiry = Inquiry::new(Task::Odds { scenario, plan: Plan::RESTART, runs: 1 }).expect("a plan");
+        let Some(News::Counted { counts, .. }) = inquiry.advance(|| 0) else { panic!("no counts") };
+        counts.into_iter().map(|count| count.setting).collect::<Vec<_>>()
+    };
+    assert_eq!(settings("producer p\nclose p\nproducer p acks=1"), ["acks=1", "acks=all"]);
+    assert_eq!(settings("producer p acks=1\nclose p\nproducer p"), ["acks=all", "acks=1"]);
+    assert_eq!(settings("producer p\nproducer q acks=0"), ["acks=0, acks=all", "acks=all"]);
+    assert_eq!(settings("producer p enable.idempotence=true"), ["acks=all"]);
+}
+
+#[test]
+fn a_result_says_how_precise_it_is() {
+    // Why: 6 of 37 and 2 of 130 look like two answers, unless each shows how little a few runs say.
+    assert_eq!(result(Lang::En, [6, 37]), "16.2% of 37 runs lost a record");
+    assert_eq!(margin(Lang::En, [6, 37]), "95% confidence interval: 7.7% to 31.1%");
+    assert_eq!(margin(Lang::Ko, [0, 1_000]), "95% 신뢰 구간: 0%~0.4%");
 }
 
 #[test]

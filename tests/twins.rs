@@ -7,7 +7,7 @@ use kafka_playground::lab::alternatives::{Alternatives, Sort};
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::comparison::{Comparison, Contrast, Difference, Heard, Side};
 use kafka_playground::lab::pair::Pair;
-use kafka_playground::lab::player::Player;
+use kafka_playground::lab::player::{OPENING, Player};
 use kafka_playground::lab::twin::{Stopped, Twin};
 use kafka_playground::scene::difference::{Difference as Colours, Differs, Pictured};
 use kafka_playground::scene::memory::Memory;
@@ -180,7 +180,7 @@ fn a_record_that_was_kept_says_what_kept_it() {
     let all = twin(&lab, "acks=all");
     let kept = kept_by(&all).expect("it was sent again");
     let (lost, because) = say::difference(Lang::En, [&lab, &all.lab], &kept);
-    assert_eq!(lost.text(), "In A, broker-2 became the leader without orders-0@1. p1 has its ack, so it never sends it again.");
+    assert_eq!(lost.text(), "In A, broker-2 became the leader without orders-0@1. p1 already has the ack, so it does not retry.");
     assert_eq!(because.text(), "In B, p1 had no ack yet, so it sent the record to broker-2.");
     assert_eq!(kept_by(&twin(&lab, "without kill 1")), None, "nothing had to be sent again");
 }
@@ -319,6 +319,36 @@ fn every_alternative_is_tried() {
     assert_eq!([lost("acks=all"), lost("min.insync.replicas=3"), lost("without kill 1")], [Ok(0), Ok(1), Ok(0)]);
     assert!(all.rows.iter().filter(|row| row.sort == Sort::Chance).all(|row| lost(&row.change.to_string()) == Ok(1)));
     assert!(all.rows.iter().any(|row| row.change.to_string() == "profile=3.9-zk"));
+}
+
+#[test]
+fn only_the_user_s_commands_are_left_out() {
+    // Why: the opening scene offered "without produce p1 orders …", and a change of acks "without close p1". The user gave neither.
+    let offered = |lab: &Lab| -> Vec<String> {
+        Alternatives::new(lab).rows.iter().filter(|row| row.sort == Sort::Act).map(|row| row.change.to_string()).collect()
+    };
+    let mut lab = lived(OPENING);
+    assert_eq!(offered(&lab), [""; 0]);
+    for line in ["close p1", "producer p1 acks=1", "rate p1 orders 1/s", "send p1 orders value=mine"] {
+        lab.apply(&Command::parse(line).expect("a command")).expect("it runs");
+        lab.advance_to(lab.now() + SECOND, usize::MAX);
+    }
+    assert_eq!(offered(&lab), ["without send p1 orders value=mine"]);
+}
+
+#[test]
+fn the_first_difference_stays_when_a_new_leader_commits_again() {
+    // Why: a new leader's high watermark passes records that were committed before. The twin's ack for one of them then looked early too, and
+    // the first difference vanished while the user watched.
+    let before = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p acks=1\nwait 2s\nsend p t value=a\nwait 100ms\n";
+    let first = |scenario: &str| {
+        let lab = lived(scenario);
+        let differences = twin(&lab, "acks=all").compare(&lab).differences;
+        differences.first().map(|first| (first.side, first.contrast.clone(), first.entry.at))
+    };
+    let expected = first(&format!("{before}wait 2s\n"));
+    assert!(matches!(expected, Some((Side::A, Contrast::EarlyAck, _))), "{expected:?}");
+    assert_eq!(first(&format!("{before}stop 1\nwait 5s\n")), expected);
 }
 
 #[test]

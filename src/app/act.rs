@@ -138,6 +138,11 @@ pub(crate) enum RailPage {
 }
 
 impl RailPage {
+    /// Whether the page computes its answer from the run at one instant.
+    pub(crate) fn is_about_an_instant(self) -> bool {
+        matches!(self, RailPage::WhatIf | RailPage::Search | RailPage::Odds | RailPage::Alternatives)
+    }
+
     /// Whether it has nothing to do with the run on the screen.
     pub(crate) fn is_about_the_page(self) -> bool {
         matches!(self, RailPage::Questions | RailPage::Runs | RailPage::NewCluster | RailPage::Help | RailPage::Menu)
@@ -251,7 +256,7 @@ impl Default for SearchForm {
             roles: vec![Role::Brokers],
             spared: Vec::new(),
             topic: None,
-            faults: 2,
+            faults: 1,
         }
     }
 }
@@ -277,6 +282,9 @@ pub(crate) enum Search {
     GoOn,
     /// Goes on with random runs.
     AtRandom,
+    /// Shows the same run with `acks=1`, and searches that.
+    TryAcks1,
+    /// Shows the form with all options.
     AskAgain,
     /// What the worker tells; nothing if it broke off.
     News(Option<Rc<News>>),

@@ -2,7 +2,7 @@
 
 use crate::app::act::{MainView, RailPage, Selected, Setting, Sheet, Time};
 use crate::app::run_view::RunView;
-use crate::app::session::runs::Source;
+use crate::app::session::runs::{RunId, Source};
 use crate::app::ui::Ui;
 use crate::app::ui::notice::Notice;
 use crate::app::ui::open::Open;
@@ -21,6 +21,10 @@ pub(crate) struct Screen {
     /// What the live region says, and for how long.
     pub(crate) status: (AttrValue, i64),
     pub(crate) run: RunView,
+    /// Set while a panel has paused the run: the number of commands that the run had then.
+    pub(crate) paused_by_panel: Option<usize>,
+    /// The page and the run from which the open comparison was started.
+    pub(crate) compared_from: Option<(RailPage, RunId)>,
 }
 
 impl Screen {
@@ -44,8 +48,26 @@ impl Screen {
         if page == RailPage::None && self.open.page == RailPage::Selection {
             self.run.selected = None;
         }
+        if page.is_about_an_instant() {
+            self.pause_for_panel();
+        }
         self.open.page(page);
         self.open.show_from_top();
+    }
+
+    /// Pauses the run, so that the picture shows the instant that a panel is about. A server's cluster can't be paused.
+    pub(crate) fn pause_for_panel(&mut self) {
+        let player = &mut self.run.session.borrow_mut().player;
+        if player.playing && !player.lab.is_followed() {
+            (player.playing, self.paused_by_panel) = (false, Some(player.lab.commands().len()));
+        }
+    }
+
+    /// Plays the run again once the panel that paused it is closed, or the user has given a command.
+    pub(crate) fn resume_after_panel(&mut self) {
+        let player = &mut self.run.session.borrow_mut().player;
+        let is_open = self.open.page.is_about_an_instant() || self.run.racks.is_open();
+        player.playing |= self.paused_by_panel.take_if(|commands| !is_open || *commands != player.lab.commands().len()).is_some();
     }
 
     pub(crate) fn select(&mut self, selected: Option<Selected>) {
@@ -94,6 +116,10 @@ impl Screen {
     /// Shows the run beside itself with one thing changed, or alone again.
     pub(crate) fn compare(&mut self, change: Option<Change>) {
         if change.is_some() {
+            if self.run.racks.change().is_none() {
+                let page = if self.open.page == RailPage::Selection { RailPage::None } else { self.open.page };
+                self.compared_from = Some((page, self.run.session.borrow().runs.present()));
+            }
             self.go(MainView::Cluster);
             (self.run.selected, self.notice) = (None, None);
             self.open.page(RailPage::Alternatives);
@@ -107,7 +133,7 @@ impl Screen {
     /// Another run is on the screen.
     pub(crate) fn begin_again(&mut self) {
         self.open.main = MainView::Cluster;
-        self.notice = None;
+        (self.notice, self.paused_by_panel, self.compared_from) = (None, None, None);
         self.run.begin_again();
     }
 

@@ -138,19 +138,25 @@ pub fn replicas(command: &Command) -> Option<usize> {
     })
 }
 
-/// The run without one of the last things that somebody did, or with a milder or harder one in its place.
+/// The run without one of the user's last commands, or with a milder or harder one in its place.
 fn acts(run: &Lab) -> Vec<Change> {
-    use Command::{Broker, Cluster, Config, Consumer, Kill, Producer, Share, Stop, Topic, World};
+    use Command::{Broker, Close, Cluster, Config, Consumer, Kill, Produce, Producer, Rate, Send, Share, Stop, Topic, World};
     let commands = run.commands();
-    // A scenario without instants is all set-up.
-    let opening = if run.opening() < commands.len() { run.opening() } else { 0 };
-    let is_set_up = |command: &Command| {
-        let is_client = matches!(command, Producer { .. } | Consumer { .. } | Share { .. });
-        is_client || matches!(command, Cluster(_) | World(_) | Broker { .. } | Topic { .. } | Config { .. })
+    // A scenario without instants is all set-up. Its faults are still worth leaving out.
+    let first = if run.opening() < commands.len() { run.opening() } else { 0 };
+    let at = |index: Option<usize>| Some(&*commands.get(index?)?.command);
+    let is_client = |command: Option<&Command>| matches!(command, Some(Producer { .. } | Consumer { .. } | Share { .. }));
+    // Changing a client's setting closes the client, opens it and restarts its stream.
+    let reopens = |index: Option<usize>| matches!(at(index), Some(Close { .. })) && is_client(at(index.map(|index| index + 1)));
+    let is_set_up = |index: usize, command: &Command| match command {
+        Cluster(_) | World(_) | Broker { .. } | Topic { .. } | Config { .. } => true,
+        Send { .. } | Produce { .. } => index < run.opening(),
+        Rate { .. } => index < run.opening() || reopens(index.checked_sub(2)),
+        _ => is_client(Some(command)) || reopens(Some(index)),
     };
     let mut acts: Vec<&Rc<Command>> = Vec::new();
-    for Recorded { command, .. } in commands[opening..].iter().rev() {
-        if acts.len() < MOST_ACTS && is_act(command) && !is_set_up(command) && !acts.contains(&command) {
+    for (index, Recorded { command, .. }) in commands.iter().enumerate().skip(first).rev() {
+        if acts.len() < MOST_ACTS && is_act(command) && !is_set_up(index, command) && !acts.contains(&command) {
             acts.push(command);
         }
     }

@@ -187,6 +187,8 @@ pub struct Heard {
     records: Records,
     /// The acks of each partition since its high watermark advanced last.
     acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<Entry>)>>,
+    /// The highest that each high watermark has been. That of a new leader starts lower, and passes committed records a second time.
+    committed: BTreeMap<TopicPartition, i64>,
     /// The number of the next fact.
     next: u64,
     until: Micros,
@@ -238,7 +240,10 @@ impl Heard {
                 self.acks.entry(partition.clone()).or_default().push((*offset, number, entry.clone()));
             }
             Fact::HighWatermarkAdvanced { partition, from, to } => {
-                for (_, number, ack) in self.acks.remove(partition).into_iter().flatten().filter(|(ack, ..)| (*from..*to).contains(ack)) {
+                let committed = self.committed.entry(partition.clone()).or_default();
+                let new = (*from).max(*committed)..*to;
+                *committed = (*to).max(*committed);
+                for (_, number, ack) in self.acks.remove(partition).into_iter().flatten().filter(|(ack, ..)| new.contains(ack)) {
                     let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, contrast: Contrast::EarlyAck };
                     self.add(format!("early {}", world.name(ack.node)), early, true);
                 }

@@ -3,7 +3,7 @@
 use super::SearchError;
 use super::inquiry::{Clock, News, Wish};
 use super::odds::{Odds, Outcome, Plan, PointOfNoReturn};
-use super::remedy::{Remedy, other_acks};
+use super::remedy::{other_acks, present_acks};
 use super::report::Share;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ const STEPS: usize = 2_000;
 /// What came of the runs with one setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Count {
-    /// Such as `acks=all`; empty if producers differ.
+    /// Such as `acks=all`; empty if no producer runs.
     pub setting: String,
     pub runs: usize,
     /// When each of those that lose an acknowledged record lost its first one, since the run began, in order.
@@ -36,14 +36,11 @@ pub struct Counting {
 
 impl Counting {
     pub(super) fn new(scenario: &str, plan: &Plan, runs: usize) -> Result<Counting, SearchError> {
-        let settings = match other_acks(scenario) {
-            Some((own, Remedy { setting, scenario: other })) => {
-                // The run may not be possible with the other one.
-                let other = Odds::new(&other, plan, Share::ALL).ok().map(|odds| (setting, odds));
-                [(own, Odds::new(scenario, plan, Share::ALL)?)].into_iter().chain(other).collect()
-            }
-            None => vec![(String::new(), Odds::new(scenario, plan, Share::ALL)?)],
-        };
+        let own = Odds::new(scenario, plan, Share::ALL)?;
+        // The run may not be possible with the other setting.
+        let other =
+            other_acks(scenario, own.base()).and_then(|other| Some((other.setting, Odds::new(&other.scenario, plan, Share::ALL).ok()?)));
+        let settings = [(present_acks(own.base()), own)].into_iter().chain(other).collect();
         Ok(Counting { runs, settings, is_stopped: false, looks: 0, wanted: None, turn: None })
     }
 

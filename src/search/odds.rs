@@ -3,14 +3,14 @@
 
 use super::SearchError;
 use super::report::Share;
-use super::traffic::{key_for, senders};
+use super::traffic::streams;
 use crate::lab::routine::{OUTAGE, Routine};
 use crate::sim::rng::Rng;
 use crate::sim::{EPOCH, Micros, SECOND};
 use crate::world::World;
 use crate::world::account::lost;
 use crate::world::apply::CommandId;
-use crate::world::command::{Command, Rate, Send, TopicPartition, When};
+use crate::world::command::{Command, TopicPartition, When};
 use crate::world::fate::OffsetAndEpoch;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
@@ -34,7 +34,7 @@ pub enum Event {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
     pub event: Event,
-    /// How many records a second each of the [`senders`] sends; `None` leaves everybody to what they do anyway.
+    /// How many records a second the [`streams`] have; with `None`, producers go on as they are.
     pub rate: Option<u32>,
 }
 
@@ -47,14 +47,7 @@ impl Plan {
             Event::RollingRestart => Routine::rolling_restart(world, &Vec::new()),
             Event::RackOutage(rack) => Routine::rack_outage(world, rack, OUTAGE).then([Command::Wait { duration: OUTAGE }].into()),
         };
-        let senders = self.rate.into_iter().flat_map(|count| senders(world, None).into_iter().map(move |sender| (count, sender)));
-        let sends = senders.filter_map(|(count, (producer, partitions))| {
-            let partition = partitions.into_iter().next()?;
-            let key = key_for(world, &partition.topic, "a,b,c,d");
-            let send = Send { topic: partition.topic, partition: None, key, value: None, count: None };
-            Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
-        });
-        sends.collect::<Routine>().then(event)
+        self.rate.into_iter().flat_map(|count| streams(world, count)).collect::<Routine>().then(event)
     }
 }
 
@@ -106,6 +99,11 @@ impl Odds {
         let base = super::world(scenario)?;
         let (lost, plan) = (lost(&base), plan.routine(&base));
         Ok(Odds { scenario: scenario.to_owned(), lost, base, plan, share, attempt: None, outcomes: Vec::new() })
+    }
+
+    /// The world in which all runs begin.
+    pub(super) fn base(&self) -> &World {
+        &self.base
     }
 
     /// Those of the runs that have ended.

@@ -1,10 +1,14 @@
 //! "What would have saved it?" The settings that people change when they fear for their records. Not all of them help.
 
 use crate::lab::alternatives::replicas;
+use crate::world::World;
 use crate::world::command::Command;
 use crate::world::script::Script;
 use std::collections::BTreeSet;
 use std::fmt::Write;
+
+pub const ACKS_1: &str = "acks=1";
+const ACKS_ALL: &str = "acks=all";
 
 /// A scenario with one setting changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +28,7 @@ pub fn remedies(scenario: &str) -> Vec<Remedy> {
     let more = min + 1;
     let can_ask_for_more = commands.iter().filter_map(|command| replicas(command)).any(|replicas| more <= replicas);
     let settings = [
-        (is("acks", &["0", "1"]), "acks=all".to_owned()),
+        (is("acks", &["0", "1"]), ACKS_ALL.to_owned()),
         (can_ask_for_more, format!("min.insync.replicas={more}")),
         (is("unclean.leader.election.enable", &["true"]), "unclean.leader.election.enable=false".into()),
         (is("elr", &["off"]), "elr=on".into()),
@@ -36,17 +40,24 @@ pub fn remedies(scenario: &str) -> Vec<Remedy> {
     helps.map(|(_, setting)| Remedy { scenario: with(&script, &setting), setting }).collect()
 }
 
-/// The `acks` of all producers, empty if they differ, and the same scenario with the opposite: `all`, or `1` where all have `all`.
-pub fn other_acks(scenario: &str) -> Option<(String, Remedy)> {
+/// The `acks` of the running producers, such as `acks=1` or `acks=1, acks=all`.
+pub fn present_acks(world: &World) -> String {
+    let running = world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer.client.config().acks);
+    let settings: BTreeSet<String> = running.map(|acks| if acks < 0 { ACKS_ALL.into() } else { format!("acks={acks}") }).collect();
+    Vec::from_iter(settings).join(", ")
+}
+
+/// The scenario of `world` with the opposite `acks`: `1` if all running producers have `all`, otherwise `all`. `None` if no producer runs, or
+/// if one can't have that setting, as with transactions.
+pub fn other_acks(scenario: &str, world: &World) -> Option<Remedy> {
     let script = Script::parse(scenario).ok()?;
-    let producers = script.steps.iter().map(|step| &step.command).filter(|command| matches!(command, Command::Producer { .. }));
-    let acks: BTreeSet<String> = producers.map(|command| command.setting("acks").unwrap_or_else(|| "all".into())).collect();
-    let setting = match acks.first()?.as_str() {
-        "all" | "-1" if acks.len() == 1 => "acks=1",
-        _ => "acks=all",
+    let setting = match &*present_acks(world) {
+        "" => return None,
+        ACKS_ALL => ACKS_1,
+        _ => ACKS_ALL,
     };
-    let own = if acks.len() == 1 { format!("acks={}", acks.first()?) } else { String::new() };
-    Some((own, Remedy { scenario: with(&script, setting), setting: setting.to_owned() }))
+    let mut changed = script.steps.iter().filter_map(|step| step.command.with(None, setting)?.ok());
+    changed.all(|command| command.config_error().is_none()).then(|| Remedy { scenario: with(&script, setting), setting: setting.into() })
 }
 
 /// The scenario with another setting.

@@ -2,8 +2,8 @@
 
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
-use crate::sim::{MILLISECOND, Micros, NodeId};
-use crate::world::command::{Command, Send};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::world::command::{Command, Rate, Send};
 use crate::world::{ProducerNode, World};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -12,11 +12,28 @@ use std::rc::Rc;
 const APART: Micros = 10 * MILLISECOND;
 /// A producer writes to at most this many topics. Each brings more instants to try.
 const MOST_TOPICS: usize = 3;
+/// The keys of a stream. Without keys it would stick to one partition, and the result would depend on which one the producer happened to pick.
+const KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
+
+/// Makes each of the [`senders`] send `count` records a second, spread over the partitions of its topic.
+pub fn streams(world: &World, count: u32) -> Vec<Command> {
+    let stream = |(producer, partitions): (Rc<str>, Vec<TopicPartition>)| {
+        let send = Send { topic: partitions.into_iter().next()?.topic, partition: None, key: Some(KEYS.into()), value: None, count: None };
+        Some(Command::Rate { producer, rate: Rate { count, per: SECOND }, send })
+    };
+    senders(world, None).into_iter().filter_map(stream).collect()
+}
+
+/// Whether a running producer sends a steady stream.
+pub fn has_stream(world: &World) -> bool {
+    world.producers().any(|(node, producer)| world.is_up(*node) && producer.rate.is_some())
+}
 
 /// Two records by each sender to each of its partitions.
 pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
     let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
-        let key = key_for(world, &topic, "a");
+        // A compacted topic refuses records without a key.
+        let key = world.is_compacted(&topic).then(|| Rc::<str>::from("a"));
         let send = |value: &str| {
             let send = Send { topic: topic.clone(), partition: Some(partition), key: key.clone(), value: Some(value.into()), count: None };
             Command::Send { producer: producer.clone(), send }
@@ -25,11 +42,6 @@ pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
     };
     let each = senders(world, topic).into_iter().flat_map(|(producer, partitions)| std::iter::repeat(producer).zip(partitions));
     each.flat_map(sends).collect()
-}
-
-/// The key that a record needs there: a compacted topic refuses those without one.
-pub(super) fn key_for(world: &World, topic: &Rc<str>, key: &str) -> Option<Rc<str>> {
-    world.is_compacted(topic).then(|| key.into())
 }
 
 /// Who writes where while faults strike: of the producers that run, the first with each `acks`, because others lose what these lose. Unless a

@@ -5,7 +5,7 @@ use super::{Arg, Lang, Rich, broker_names, list, span};
 use crate::sim::{Micros, SECOND};
 use crate::world::account::{Client, ClientReport, Report, Tally, Wait};
 
-/// Who waits for less goes on working, as people see it.
+/// Shorter waits are not reported as trouble.
 pub const NOTICED: Micros = SECOND;
 
 /// A line about a client.
@@ -21,7 +21,7 @@ pub fn since(lang: Lang, clock: &str) -> String {
     say(lang, "since %0", "%0부터", &[Arg::Text(&clock)]).text()
 }
 
-/// A time in which somebody waited, if people notice it.
+/// A wait, if it is long enough to notice.
 pub(super) fn noticed(wait: Option<&Wait>) -> Option<&Wait> {
     wait.filter(|wait| wait.lasts() >= NOTICED)
 }
@@ -43,23 +43,23 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<Noted> {
     if let Some(wait) = noticed(tally.unread.as_ref()) {
         let (lasts, at) = (span(lang, wait.lasts()), place(wait));
         let args = [Arg::Text(&lasts), Arg::Text(&at)];
-        add(true, true, "records waited, and none was read for %0%1", "읽을 레코드가 있는데도 %0 동안 읽지 못함%1", &args);
+        add(true, true, "read nothing for %0%1, although records were available", "읽을 레코드가 있는데도 %0 동안 읽지 못함%1", &args);
     }
     let errors = list(tally.errors.keys());
     add(
         tally.given_up > 0,
         true,
-        "%0 record|s given up: %1",
+        "gave up on %0 record|s: %1",
         "레코드 %0개 전송 포기: %1",
         &[Arg::Text(&tally.given_up), Arg::Code(&errors)],
     );
     add(tally.given_up == 0 && !errors.is_empty(), true, "errors: %0", "오류: %0", &[Arg::Code(&errors)]);
     add(tally.stored_twice > 0, true, "%0 record|s stored twice", "레코드 %0개 중복 저장", &[Arg::Text(&tally.stored_twice)]);
     add(tally.read_twice > 0, true, "%0 record|s read twice", "레코드 %0개를 두 번 읽음", &[Arg::Text(&tally.read_twice)]);
-    let (en, ko) = ("%0 record|s read after a later one with the same key", "레코드 %0개를 같은 키의 다음 레코드보다 늦게 읽음");
+    let (en, ko) = ("%0 record|s read after a later one with the same key", "레코드 %0개를 키가 같은 나중 레코드보다 늦게 읽음");
     add(tally.out_of_order > 0, true, en, ko, &[Arg::Text(&tally.out_of_order)]);
     let retried: u64 = tally.retried.values().sum();
-    let (en, ko) = ("%0 record|s sent again: %1", "레코드 %0개 재전송: %1");
+    let (en, ko) = ("%0 record|s retried: %1", "레코드 %0개 재전송: %1");
     add(retried > 0, false, en, ko, &[Arg::Text(&retried), Arg::Code(&list(tally.retried.keys()))]);
     if !lines.iter().any(|line| line.is_trouble) {
         lines.insert(0, Noted { said: undisturbed(lang, &report.client, tally), is_trouble: false });
@@ -81,15 +81,15 @@ fn undisturbed(lang: Lang, client: &Client, tally: &Tally) -> Rich {
         Client::Producer(_) => say(lang, "no ack yet", "아직 받은 ack 없음", &[]),
         _ if tally.read > 0 => say(
             lang,
-            "once stored, no record waited for longer than %0",
-            "저장된 레코드는 %0 넘게 기다리지 않음",
+            "no stored record waited more than %0 to be read",
+            "저장된 레코드의 읽기 대기 시간은 최대 %0",
             &[Arg::Text(&longest(&tally.unread))],
         ),
         _ => say(lang, "nothing to read yet", "아직 읽을 레코드 없음", &[]),
     }
 }
 
-/// Where somebody waited: ` (orders-1)`.
+/// The partition of a wait: ` (orders-1)`.
 fn place(wait: &Wait) -> String {
     wait.partition.as_ref().map(|partition| format!(" ({partition})")).unwrap_or_default()
 }
@@ -102,7 +102,7 @@ pub struct Impact {
     pub is_trouble: bool,
 }
 
-/// What happened to a partition; empty if nobody used it.
+/// What happened to a partition; empty if no client used it.
 pub(super) fn partition_line(lang: Lang, tally: &Tally, is_offline: bool) -> Impact {
     let waits = [noticed(tally.unanswered.as_ref()), noticed(tally.unread.as_ref())].map(|wait| wait.map(|wait| span(lang, wait.lasts())));
     let impact = |en, ko, value: &str, is_trouble| {
@@ -117,7 +117,7 @@ pub(super) fn partition_line(lang: Lang, tally: &Tally, is_offline: bool) -> Imp
         (0, [Some(lasts), _]) => impact("no ack %0", "ack 없음 %0", &lasts, true),
         (0, [None, Some(lasts)]) => impact("no read %0", "읽기 멈춤 %0", &lasts, true),
         _ if tally.acknowledged + tally.read == 0 => Impact::default(),
-        _ => Impact { short: "✓".into(), ..impact("goes on", "계속", "", false) },
+        _ => Impact { short: "✓".into(), ..impact("OK", "정상", "", false) },
     }
 }
 
@@ -131,16 +131,16 @@ pub fn why_they_waited(lang: Lang, report: &Report) -> Vec<Rich> {
     if longest.is_some() && !expired.is_empty() {
         why.push(say(
             lang,
-            "Until the controller fences a silent broker, here %0, nobody leads in its place, and `acks=all` waits for its copies.",
-            "컨트롤러가 응답 없는 브로커(여기서는 %0)를 차단하기 전에는 다른 브로커가 리더를 이어받지 못하고, `acks=all`은 그 복제본을 기다립니다.",
+            "Until the controller fences an unresponsive broker (here %0), no other broker takes over as leader, and writes with `acks=all` wait for its replicas.",
+            "컨트롤러가 응답 없는 브로커(여기서는 %0)를 차단하기 전에는 다른 브로커가 리더를 이어받지 못하고, `acks=all` 쓰기는 그 브로커의 복제본을 기다립니다.",
             &[Arg::Name(&broker_names(lang, &expired))],
         ));
     }
     if report.is_untold && longest > Some(20 * SECOND) {
         why.push(say(
             lang,
-            "A host without power or network closes no connection: whoever has asked it something waits for `request.timeout.ms`.",
-            "전원이나 네트워크가 끊긴 호스트는 연결을 닫지 못합니다. 이미 요청을 보낸 쪽은 `request.timeout.ms`가 지날 때까지 기다립니다.",
+            "A host that loses power or network can't close its connections, so requests to it wait until `request.timeout.ms` expires.",
+            "전원이나 네트워크가 끊긴 호스트는 연결을 닫지 못합니다. 그래서 이미 보낸 요청은 `request.timeout.ms`가 지날 때까지 기다립니다.",
             &[],
         ));
     }
@@ -153,8 +153,7 @@ pub fn losses(lang: Lang, report: &Report) -> Noted {
     match report.lost() {
         0 if !report.offline.is_empty() => {
             let args = [Arg::Code(&list(&report.offline))];
-            let said =
-                say(lang, "%0: no leader, so nobody can read the records there.", "%0: 리더가 없어 레코드를 읽을 수 없습니다.", &args);
+            let said = say(lang, "%0: no leader, so the records can't be read.", "%0: 리더가 없어 레코드를 읽을 수 없습니다.", &args);
             Noted { said, is_trouble: true }
         }
         0 if acknowledged == 0 => Noted {

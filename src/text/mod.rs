@@ -52,7 +52,7 @@ pub use state::*;
 pub use terms::Term;
 pub use time::{clock, clock_short, date, lasted, local_time, second_of_day, span, speed, time_of_day};
 pub use waiting::waiting;
-pub use what_if::{do_failure, failure_lasts, impact, measured_for, rows_counted, sends_nothing, what_if, what_if_at, who_fails};
+pub use what_if::{assumed_traffic, do_failure, failure_lasts, impact, measured_for, rows_counted, what_if, what_if_at, who_fails};
 pub use why::moment;
 pub use words::Word;
 

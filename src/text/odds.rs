@@ -10,43 +10,55 @@ use crate::sim::Micros;
 pub fn event(lang: Lang, event: &Event) -> String {
     match event {
         Event::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
-        Event::RackOutage(rack) => say(lang, "Rack %0 fails for two minutes", "랙 %0 장애, 2분 동안", &[Arg::Text(rack)]).text(),
+        Event::RackOutage(rack) => say(lang, "Rack %0 fails for two minutes", "랙 %0 2분간 장애", &[Arg::Text(rack)]).text(),
     }
 }
 
 /// How many records the first producer sends.
 pub fn sends(lang: Lang, rate: Option<u32>) -> String {
     match rate {
-        None => lang.pick("as in this run", "지금 실행과 같이").to_owned(),
+        None => lang.pick("the same as in this run", "현재 실행과 동일").to_owned(),
         Some(rate) => say(lang, "%0 record|s a second", "초당 레코드 %0개", &[Arg::Text(&rate)]).text(),
     }
 }
 
-/// What was counted, and from which instant on the runs differ.
-pub fn counted(lang: Lang, plan: &Plan, senders: &str, clock: &str, [runs, of]: [usize; 2]) -> Rich {
-    let (runs, of) = (number(runs as u64), number(of as u64));
-    let args = [Arg::Text(&runs), Arg::Text(&of), Arg::Text(&clock)];
-    let counted = match (&plan.event, runs == of) {
-        (Event::RollingRestart, true) => {
-            say(lang, "%0 random runs of a rolling restart, from %2 on", "%2부터 롤링 재시작을 무작위로 %0번 실행", &args)
-        }
-        (Event::RollingRestart, false) => {
-            say(lang, "%0 of %1 random runs of a rolling restart, from %2 on", "%2부터 롤링 재시작을 무작위로 실행: %1번 중 %0번", &args)
-        }
-        (Event::RackOutage(_), true) => {
-            say(lang, "%0 random runs of a rack's failure, from %2 on", "%2부터 랙 장애를 무작위로 %0번 실행", &args)
-        }
-        (Event::RackOutage(_), false) => {
-            say(lang, "%0 of %1 random runs of a rack's failure, from %2 on", "%2부터 랙 장애를 무작위로 실행: %1번 중 %0번", &args)
-        }
-    };
-    match plan.rate.filter(|_| !senders.is_empty()) {
+/// What happens in every run: the event, from when on, and the traffic.
+pub fn conditions(lang: Lang, plan: &Plan, senders: &str, clock: &str) -> Rich {
+    let start = say(lang, "%0, starting at %1.", "%1부터 %0.", &[Arg::Text(&event(lang, &plan.event)), Arg::Text(&clock)]);
+    let traffic = match plan.rate {
+        _ if senders.is_empty() => Rich::plain(Word::NobodySends.of(lang)),
         Some(rate) => {
-            let args = [Arg::Name(&senders), Arg::Text(&rate)];
-            counted.and(say(lang, ", with %1 records a second from %0.", ". 그동안 %0|이 레코드를 초당 %1개 보냅니다.", &args))
+            let (en, ko) = (
+                "Traffic: %1 records a second from %0, with 26 different keys.",
+                "%0|이 키 26개를 번갈아 쓰며 레코드를 초당 %1개 보냅니다.",
+            );
+            say(lang, en, ko, &[Arg::Name(&senders), Arg::Text(&rate)])
         }
-        None => counted.and(Rich::plain(".")),
-    }
+        None => say(lang, "Traffic is the same as in this run.", "트래픽은 현재 실행과 같습니다.", &[]),
+    };
+    Rich::sentences([start, traffic])
+}
+
+/// How many of the runs have finished.
+pub fn progress(lang: Lang, [runs, of]: [usize; 2]) -> String {
+    let args = [Arg::Text(&number(runs as u64)), Arg::Text(&number(of as u64))];
+    say(lang, "Progress: %0 of %1 runs finished", "진행 상황: %1번 중 %0번 완료", &args).text()
+}
+
+/// A share between 0 and 1 as a percentage: `3.5%`.
+fn percent(share: f64) -> String {
+    let tenths = (share * 1_000.0).round() as u32;
+    if tenths.is_multiple_of(10) { format!("{}%", tenths / 10) } else { format!("{}.{}%", tenths / 10, tenths % 10) }
+}
+
+/// How precise a result is: its Wilson score interval, which also holds for few runs and for no loss at all.
+pub fn margin(lang: Lang, [lost, runs]: [usize; 2]) -> String {
+    const Z: f64 = 1.96;
+    let (lost, runs) = (lost as f64, runs.max(1) as f64);
+    let spread = Z * (lost * (runs - lost) / runs + Z * Z / 4.0).sqrt();
+    let [low, high] = [-spread, spread].map(|spread| percent((lost + Z * Z / 2.0 + spread) / (runs + Z * Z)));
+    let args = [Arg::Text(&low), Arg::Text(&high), Arg::Text(&"95%")];
+    say(lang, "%2 confidence interval: %0 to %1", "%2 신뢰 구간: %0~%1", &args).text()
 }
 
 /// What came of so many of the runs.
@@ -59,17 +71,14 @@ pub fn came(lang: Lang, loses: bool, runs: usize) -> &'static str {
     }
 }
 
-/// Once all are counted: how many of them lose a record. It says nothing of others.
+/// How many of the finished runs lost a record. It says nothing about other runs.
 pub fn result(lang: Lang, [lost, runs]: [usize; 2]) -> String {
-    let (lost, runs) = (number(lost as u64), number(runs as u64));
-    let args = [Arg::Text(&lost), Arg::Text(&runs)];
-    match &*lost {
-        "0" => {
-            say(lang, "None of %1 random runs lost an acknowledged record", "무작위 실행 %1번에서 ack를 받은 레코드를 잃은 적 없음", &args)
-        }
-        _ => say(lang, "%0 of %1 random runs lost an acknowledged record", "무작위 실행 %1번 중 %0번에서 ack를 받은 레코드 유실", &args),
-    }
-    .text()
+    let args = [Arg::Text(&percent(lost as f64 / runs.max(1) as f64)), Arg::Text(&number(runs as u64))];
+    let (en, ko) = match lost {
+        0 => ("No loss in %1 run|s", "%1번 실행에서 유실 없음"),
+        _ => ("%0 of %1 run|s lost a record", "%1번 실행 중 %0에서 레코드 유실"),
+    };
+    say(lang, en, ko, &args).text()
 }
 
 /// The name of a run that was opened.
@@ -80,36 +89,34 @@ pub fn run_name(lang: Lang, of: &Event, number: u64) -> String {
 /// What the chart over the timeline shows.
 pub fn chart(lang: Lang, setting: &str, runs: usize) -> String {
     let runs = number(runs as u64);
-    let chart = say(lang, "runs that had lost a record by then, of %0", "그때까지 레코드를 잃은 실행, %0번 중", &[Arg::Text(&runs)]).text();
+    let chart =
+        say(lang, "runs that had lost a record by then (out of %0)", "그 시점까지 레코드가 유실된 실행 수(%0번 중)", &[Arg::Text(&runs)])
+            .text();
     if setting.is_empty() { chart } else { format!("{setting}: {chart}") }
 }
 
 /// From when on nothing could save the record of a run, as far as that was tried.
 pub fn decided(lang: Lang, at: Option<Micros>) -> Rich {
     let Some(at) = at else {
-        return Rich::plain(lang.pick("From when on could nothing save it? …", "언제부터 되돌릴 수 없었을까요? …"));
+        return Rich::plain(lang.pick("Looking for the point of no return…", "유실을 피할 수 없게 된 시점을 찾는 중…"));
     };
     let args = [Arg::Text(&clock(at)), Arg::Text(&FORKS)];
-    say(
-        lang,
-        "From %0 on, it was lost in all %1 continuations that were tried.",
-        "%0부터는 이어서 실행한 %1번 모두에서 유실되었습니다.",
-        &args,
-    )
+    say(lang, "From %0 on, the record was lost in all %1 reruns.", "%0부터는 %1번을 다시 실행해도 매번 유실됐습니다.", &args)
 }
 
 /// The same beside its mark on the timeline.
 pub fn decided_here(lang: Lang) -> String {
-    say(lang, "From here on, %0 of %0 continuations lost it", "여기부터는 이어 간 %0번 중 %0번 유실", &[Arg::Text(&FORKS)]).text()
+    say(lang, "From here on, %0 of %0 reruns lost it", "여기부터는 재실행 %0번 모두 유실", &[Arg::Text(&FORKS)]).text()
 }
 
 /// The same at that instant.
 pub fn decided_now(lang: Lang) -> (Rich, Rich) {
-    let headline = say(lang, "From this instant on, the record is as good as lost.", "이 순간부터 레코드는 잃은 것이나 다름없습니다.", &[]);
+    let headline =
+        say(lang, "From this point on, the record is as good as lost.", "이 시점부터는 레코드 유실을 사실상 피할 수 없습니다.", &[]);
     let because = say(
         lang,
-        "This run went on from here %0 times, each time a little differently. The record was always lost.",
-        "여기서부터 매번 조금씩 다르게 %0번 이어서 실행했고, 레코드는 매번 유실되었습니다.",
+        "The run was repeated from here %0 times with slightly different timing. The record was lost every time.",
+        "여기서부터 타이밍을 조금씩 바꿔 %0번 다시 실행했고, 매번 레코드가 유실됐습니다.",
         &[Arg::Text(&FORKS)],
     );
     (headline, because)

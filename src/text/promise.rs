@@ -18,13 +18,15 @@ pub fn promise(lang: Lang, promise: &Promise) -> Rich {
     match promise {
         Promise::NothingLost => say(lang, "No acknowledged record is lost", "ack를 받은 레코드는 유실되지 않음", &[]),
         Promise::NothingReadLost => say(lang, "No record is lost after it was read", "읽은 레코드는 유실되지 않음", &[]),
-        Promise::StoredOnce => say(lang, "No record is stored twice", "어떤 레코드도 두 번 저장되지 않음", &[]),
-        Promise::KeyOrder => say(lang, "The order of every key holds", "키마다 순서가 유지됨", &[]),
-        Promise::ReadWithin(span) => within("No reader is behind by more than %0", "컨슈머가 %0 넘게 뒤처지지 않음", *span),
-        Promise::OnlineWithin(span) => within("No partition is offline for longer than %0", "어떤 파티션도 %0 넘게 오프라인이 아님", *span),
+        Promise::StoredOnce => say(lang, "No record is stored twice", "레코드가 중복 저장되지 않음", &[]),
+        Promise::KeyOrder => say(lang, "Records with the same key stay in order", "키가 같은 레코드의 순서가 유지됨", &[]),
+        Promise::ReadWithin(span) => within("No consumer lags by more than %0", "컨슈머가 %0 넘게 뒤처지지 않음", *span),
+        Promise::OnlineWithin(span) => {
+            within("No partition is offline for longer than %0", "파티션의 오프라인 시간이 %0|을 넘지 않음", *span)
+        }
         Promise::ReadOnce => say(lang, "No group reads a record twice", "그룹이 같은 레코드를 두 번 읽지 않음", &[]),
         Promise::Answer { what, .. } => {
-            say(lang, "In the end, %0 answers as expected", "마지막에 %0|이 기대한 대로 답함", &[Arg::Code(what)])
+            say(lang, "At the end, %0 gives the expected output", "마지막에 %0의 출력이 기대한 값과 같음", &[Arg::Code(what)])
         }
     }
 }
@@ -44,34 +46,39 @@ pub fn proof(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) -> Rc<str>) ->
     match (&verdict.promise, verdict.is_kept) {
         (Promise::NothingLost, false) => say("%0 record|s lost; the first is %1.", "레코드 %0개 유실. 첫 레코드는 %1입니다."),
         (Promise::NothingLost, true) if verdict.records == 0 => say("No record was acknowledged.", "ack를 받은 레코드가 없습니다."),
-        (Promise::NothingLost, true) => say("%0 of %0 are there.", "%0개 모두 있습니다."),
+        (Promise::NothingLost, true) => say("%0 of %0 are still stored.", "%0개 모두 보존됐습니다."),
         (Promise::NothingReadLost, false) => {
             say("%0 record|s read and then lost, such as %1.", "읽은 뒤 유실된 레코드가 %0개입니다(예: %1).")
         }
         (Promise::NothingReadLost, true) if verdict.records == 0 => say("No record was read.", "읽은 레코드가 없습니다."),
-        (Promise::NothingReadLost, true) => say("No leader lacks a record that was read.", "읽은 레코드 중 리더에 없는 것은 없습니다."),
+        (Promise::NothingReadLost, true) => say("Every record that was read is still stored.", "읽은 레코드는 모두 보존됐습니다."),
         (Promise::StoredOnce, false) => {
-            say("%0 record|s stored once more; the first is %1.", "레코드 %0개가 한 번 더 저장됐습니다. 첫 레코드는 %1입니다.")
+            say("%0 record|s duplicated; the first is %1.", "레코드 %0개가 중복 저장됐습니다. 첫 레코드는 %1입니다.")
         }
-        (Promise::StoredOnce, true) if verdict.records == 0 => say("None was found twice.", "두 번 저장된 레코드를 찾지 못했습니다."),
-        (Promise::StoredOnce, true) => say("%0 record|s sent again, and stored once.", "레코드 %0개를 다시 보냈지만 한 번만 저장됐습니다."),
+        (Promise::StoredOnce, true) if verdict.records == 0 => {
+            say("No duplicates were found.", "중복 저장된 레코드가 발견되지 않았습니다.")
+        }
+        (Promise::StoredOnce, true) => {
+            say("%0 record|s retried, but stored only once.", "레코드 %0개를 다시 보냈지만 한 번만 저장됐습니다.")
+        }
         (Promise::KeyOrder, false) if verdict.has_holes => say(
-            "%0 record|s given up and missing, while later ones got their ack. The first hole is before %1.",
-            "나중 레코드는 ack를 받았는데, 그 앞의 레코드 %0개는 전송에 실패해 빠져 있습니다. 첫 빈자리는 %1 앞입니다.",
+            "%0 record|s failed and went missing, while later ones were acknowledged. The first gap is before %1.",
+            "나중 레코드는 ack를 받았는데, 그 앞의 레코드 %0개는 전송에 실패해 빠져 있습니다. 처음 누락된 위치는 %1 앞입니다.",
         ),
-        (Promise::KeyOrder, false) => say(
-            "%0 record|s came behind later ones; the first is %1.",
-            "레코드 %0개가 나중 레코드보다 뒤에 왔습니다. 첫 레코드는 %1입니다.",
-        ),
+        (Promise::KeyOrder, false) => {
+            say("%0 record|s arrived out of order; the first is %1.", "레코드 %0개의 순서가 뒤바뀌었습니다. 첫 레코드는 %1입니다.")
+        }
         (Promise::KeyOrder, true) => say("%0 record|s in order.", "레코드 %0개의 순서가 맞습니다."),
         (Promise::ReadWithin(_), false) if verdict.fact().is_none() => {
-            say("%1 has waited for %3 for %2.", "%1|을 %3|이 %2 동안 읽지 않았습니다.")
+            say("%3 had still not read %1 after %2.", "%3|이 %2 동안 %1|을 읽지 않았습니다.")
         }
-        (Promise::ReadWithin(_), false) => say("%1 waited for %3 for %2.", "%1|을 %3|이 %2 뒤에야 읽었습니다."),
-        (Promise::ReadWithin(_), true) if verdict.worst.is_none() => say("No reader was behind.", "뒤처진 컨슈머가 없습니다."),
-        (Promise::ReadWithin(_), true) => say("No reader was behind by more than %2.", "%2 넘게 뒤처진 컨슈머가 없습니다."),
+        (Promise::ReadWithin(_), false) => say("%3 took %2 to read %1.", "%3|이 %2 뒤에야 %1|을 읽었습니다."),
+        (Promise::ReadWithin(_), true) if verdict.worst.is_none() => say("No consumer lagged.", "뒤처진 컨슈머가 없습니다."),
+        (Promise::ReadWithin(_), true) => say("No consumer lagged by more than %2.", "%2 넘게 뒤처진 컨슈머가 없습니다."),
         (Promise::OnlineWithin(_), false) => say("%1 had no leader for %2.", "%1에 %2 동안 리더가 없었습니다."),
-        (Promise::OnlineWithin(_), true) if verdict.worst.is_none() => say("All had a leader.", "모든 파티션에 리더가 있었습니다."),
+        (Promise::OnlineWithin(_), true) if verdict.worst.is_none() => {
+            say("Every partition had a leader.", "모든 파티션에 리더가 있었습니다.")
+        }
         (Promise::OnlineWithin(_), true) => say("The longest was %2 (%1).", "가장 긴 경우는 %2입니다(%1)."),
         (Promise::ReadOnce, false) => {
             let most = verdict.again.as_ref().map(|most| again(lang, most, name)).unwrap_or_default();
@@ -79,7 +86,7 @@ pub fn proof(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) -> Rc<str>) ->
         }
         (Promise::ReadOnce, true) if verdict.records == 0 => say("No group has read anything.", "읽은 그룹이 없습니다."),
         (Promise::ReadOnce, true) => say("%0 record|s read once.", "레코드 %0개를 한 번씩 읽었습니다."),
-        (Promise::Answer { .. }, false) if verdict.answer.is_empty() => say("It answers nothing.", "답이 없습니다."),
+        (Promise::Answer { .. }, false) if verdict.answer.is_empty() => say("The output is empty.", "출력이 없습니다."),
         (Promise::Answer { .. }, false) => Rich::plain(&verdict.answer.join("\n")),
         (Promise::Answer { .. }, true) => Rich::default(),
     }
@@ -90,8 +97,8 @@ pub fn broken(lang: Lang, review: &Review) -> String {
     let broken = review.verdicts.iter().filter(|verdict| !verdict.is_kept).count();
     let args = [Arg::Text(&broken), Arg::Text(&review.verdicts.len())];
     match broken {
-        0 => say(lang, "All promises kept", "모든 약속을 지킴", &args).text(),
-        _ => say(lang, "%0 of %1 promises broken", "약속 %1개 중 %0개 어김", &args).text(),
+        0 => say(lang, "All promises kept", "모든 조건 충족", &args).text(),
+        _ => say(lang, "%0 of %1 promises broken", "조건 %1개 중 %0개 위반", &args).text(),
     }
 }
 
@@ -102,11 +109,11 @@ pub fn report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> 
         let (promised, proof) = (promise(lang, &verdict.promise).text(), proof(lang, verdict, &name).text());
         if verdict.is_kept {
             let sentence = if proof.is_empty() { promised } else { format!("{promised}. {proof}") };
-            lines.push(format!("  {}  {sentence}", lang.pick("kept  ", "지킴")));
+            lines.push(format!("  {}  {sentence}", lang.pick("kept  ", "충족")));
             continue;
         }
         let at = verdict.at().map(|at| format!(" ({})", clock(at - EPOCH))).unwrap_or_default();
-        lines.push(format!("  {}  {promised}{at}", lang.pick("BROKEN", "어김")));
+        lines.push(format!("  {}  {promised}{at}", lang.pick("BROKEN", "위반")));
         lines.extend(proof.lines().map(|line| format!("          {line}")));
     }
     if !review.in_vain.is_empty() {
@@ -134,7 +141,7 @@ pub fn seen(lang: Lang, seen: &Seen) -> Rich {
     say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&seen.count), Arg::Code(&seen.error), Arg::Name(&seen.client)])
 }
 
-/// The longest time in which a client got no ack, or read nothing although there was something to read; `None` if nobody would notice it.
+/// The longest time in which a client got no ack, or read nothing although there was something to read; `None` if it is too short to notice.
 fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
     let waits = review.report.independent().filter_map(|client| {
         let is_producer = matches!(client.client, Client::Producer(_));
@@ -148,7 +155,7 @@ fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
         true => say(lang, "Longest time without an ack: %0 (%1%2)", "ack를 받지 못한 가장 긴 시간: %0 (%1%2)", &args),
         false => say(
             lang,
-            "Longest time without a read, while records waited: %0 (%1%2)",
+            "Longest time without a read while records were available: %0 (%1%2)",
             "읽을 레코드가 있는데도 읽지 못한 가장 긴 시간: %0 (%1%2)",
             &args,
         ),

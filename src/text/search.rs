@@ -28,7 +28,7 @@ pub fn kind(lang: Lang, kind: Kind) -> &'static str {
     }
 }
 
-/// Those who can fail.
+/// The kinds of nodes that can fail.
 pub fn role(lang: Lang, role: Role) -> &'static str {
     match role {
         Role::Brokers => lang.pick("brokers", "브로커"),
@@ -39,7 +39,7 @@ pub fn role(lang: Lang, role: Role) -> &'static str {
 
 /// Faults of these nodes, as something that was not tried.
 pub fn faults_of(lang: Lang, who: &str) -> String {
-    say(lang, "faults of %0", "%0 장애", &[Arg::Text(&who)]).text()
+    say(lang, "faults in %0", "%0 장애", &[Arg::Text(&who)]).text()
 }
 
 /// Writes to a topic, as something that was not tried.
@@ -55,7 +55,7 @@ pub fn writes_to_more(lang: Lang, count: usize) -> String {
 /// What a producer does while faults strike.
 pub fn sends_meanwhile(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
     let args = [Arg::Name(&producer), Arg::Code(&list(partitions))];
-    say(lang, "Meanwhile, %0 sends two records to %1.", "그동안 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
+    say(lang, "During each run, %0 sends two records to %1.", "실행마다 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
 }
 
 /// A number as people read it: `43,219`.
@@ -101,9 +101,9 @@ fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
     let (tried, lost) = (cases(lang, tried), number(broken));
     let (en, ko) = match (promised, broken) {
         (Promise::NothingLost, 0) => ("%0, nothing lost", "%0, 유실 없음"),
-        (Promise::NothingLost, _) => ("%0, %1 of them lose a record", "%0 중 %1가지에서 레코드 유실"),
-        (_, 0) => ("%0, the promise holds", "%0, 약속이 지켜짐"),
-        _ => ("%0, %1 of them break the promise", "%0 중 %1가지에서 약속이 깨짐"),
+        (Promise::NothingLost, _) => ("%0, %1 with a lost record", "%0 중 %1가지에서 레코드 유실"),
+        (_, 0) => ("%0, the promise holds", "%0, 조건 충족"),
+        _ => ("%0, promise broken in %1", "%0 중 %1가지에서 조건 위반"),
     };
     say(lang, en, ko, &[Arg::Text(&tried), Arg::Text(&lost)]).text()
 }
@@ -118,7 +118,7 @@ pub fn level(lang: Lang, promised: &Promise, level: &Level) -> String {
     say(lang, "%0 of %1", "%1 중 %0", &[Arg::Text(&tried), Arg::Text(&all)]).text()
 }
 
-/// A finished level, for whoever only listens.
+/// A finished level, for screen readers.
 pub fn level_is_done(lang: Lang, promised: &Promise, of: &Level) -> String {
     format!("{}: {}", faults(lang, of.faults), level(lang, promised, of))
 }
@@ -135,29 +135,43 @@ pub fn left(lang: Lang, left: Micros) -> String {
 
 /// From which instant on faults strike, and what is to hold.
 pub fn since(lang: Lang, promised: &Promise, clock: &str) -> Rich {
-    let since = say(lang, "Faults strike from %0 on.", "%0부터 장애를 일으킵니다.", &[Arg::Text(&clock)]);
+    let since = say(
+        lang,
+        "Faults are tried on a copy of this run, starting at %0.",
+        "이 실행의 복사본에서 %0부터 장애를 시험합니다.",
+        &[Arg::Text(&clock)],
+    );
     match promised {
         Promise::NothingLost => since,
         _ => Rich::sentences([promise(lang, promised).and(Rich::plain("?")), since]),
     }
 }
 
+/// That the found run is not the one in the picture.
+pub fn found_in_copy(lang: Lang, clock: &str) -> String {
+    let (en, ko) = (
+        "This happened in a copy of the run, starting at %0. Click Replay to see it in the picture.",
+        "%0부터 복사본에서 일어난 일입니다. 그림에서 보려면 ‘다시 보기’를 누르세요.",
+    );
+    say(lang, en, ko, &[Arg::Text(&clock)]).text()
+}
+
 /// That the promise can be broken, and by how little.
 pub fn found(lang: Lang, promised: &Promise, kinds: &[Kind]) -> String {
     let yes = match promised {
         Promise::NothingLost => lang.pick("Yes.", "네, 잃을 수 있습니다."),
-        _ => lang.pick("It can break.", "깨질 수 있습니다."),
+        _ => lang.pick("The promise can be broken.", "조건이 깨질 수 있습니다."),
     };
     let enough = match kinds {
-        [] => lang.pick("It takes no fault at all.", "장애가 없어도 그렇습니다.").to_owned(),
-        [Kind::Slow] => lang.pick("A slow link is enough.", "느린 링크 하나면 충분합니다.").to_owned(),
-        [Kind::Stop] => lang.pick("A planned restart is enough.", "계획된 재시작 한 번이면 충분합니다.").to_owned(),
-        [Kind::Pause] => lang.pick("A long pause is enough.", "긴 일시 정지 한 번이면 충분합니다.").to_owned(),
-        [Kind::CutOneWay | Kind::Cut] => lang.pick("A cut link is enough.", "링크 하나만 끊겨도 충분합니다.").to_owned(),
-        [Kind::Kill] => lang.pick("A crash is enough.", "프로세스 하나만 죽어도 충분합니다.").to_owned(),
-        [Kind::PowerLoss] => lang.pick("A power loss is enough.", "전원이 한 번만 꺼져도 충분합니다.").to_owned(),
-        [Kind::LoseDisk] => lang.pick("A lost disk is enough.", "디스크 하나만 잃어도 충분합니다.").to_owned(),
-        kinds => say(lang, "%0 faults are enough.", "장애 %0번이면 충분합니다.", &[Arg::Text(&kinds.len())]).text(),
+        [] => lang.pick("It happens without any fault.", "장애가 없어도 발생합니다.").to_owned(),
+        [Kind::Slow] => lang.pick("A slow link is enough.", "링크 하나만 느려져도 발생합니다.").to_owned(),
+        [Kind::Stop] => lang.pick("A planned restart is enough.", "계획된 재시작 한 번으로도 발생합니다.").to_owned(),
+        [Kind::Pause] => lang.pick("A long pause is enough.", "긴 일시 정지 한 번으로도 발생합니다.").to_owned(),
+        [Kind::CutOneWay | Kind::Cut] => lang.pick("A cut link is enough.", "링크 하나만 끊겨도 발생합니다.").to_owned(),
+        [Kind::Kill] => lang.pick("A crash is enough.", "프로세스 하나만 죽어도 발생합니다.").to_owned(),
+        [Kind::PowerLoss] => lang.pick("A power loss is enough.", "전원이 한 번만 꺼져도 발생합니다.").to_owned(),
+        [Kind::LoseDisk] => lang.pick("A lost disk is enough.", "디스크 하나만 잃어도 발생합니다.").to_owned(),
+        kinds => say(lang, "%0 faults are enough.", "장애 %0번이면 발생합니다.", &[Arg::Text(&kinds.len())]).text(),
     };
     format!("{yes} {enough}")
 }
@@ -168,7 +182,7 @@ pub fn proven(lang: Lang, promised: &Promise, review: &Review, world: &World) ->
     let proof = verdict.map(|verdict| proof(lang, verdict, |node| world.name(node))).unwrap_or_default();
     match promised {
         Promise::NothingLost => proof,
-        _ => Rich::sentences([say(lang, "Broken: ", "어긴 약속: ", &[]).and(promise(lang, promised)).and(Rich::plain(".")), proof]),
+        _ => Rich::sentences([say(lang, "Broken: ", "위반한 조건: ", &[]).and(promise(lang, promised)).and(Rich::plain(".")), proof]),
     }
 }
 
@@ -182,10 +196,10 @@ pub fn run_name(lang: Lang, steps: &[Step]) -> String {
 /// That nothing was found. It never says more than that.
 pub fn nothing_found(lang: Lang, promised: &Promise, is_done: bool) -> &'static str {
     match (promised, is_done) {
-        (Promise::NothingLost, true) => lang.pick("No loss found", "유실을 찾지 못함"),
+        (Promise::NothingLost, true) => lang.pick("No loss found", "유실이 발견되지 않음"),
         (Promise::NothingLost, false) => lang.pick("Nothing lost so far", "지금까지 유실 없음"),
-        (_, true) => lang.pick("Nothing found that breaks it", "깨지는 경우를 찾지 못함"),
-        (_, false) => lang.pick("It holds so far", "지금까지 지켜짐"),
+        (_, true) => lang.pick("No violation found", "위반이 발견되지 않음"),
+        (_, false) => lang.pick("No violation so far", "지금까지 위반 없음"),
     }
 }
 
@@ -195,7 +209,7 @@ pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
         Promise::NothingLost => {
             lang.pick("A record can be lost. Looking for the mildest case", "유실될 수 있음. 가장 가벼운 경우를 찾는 중")
         }
-        _ => lang.pick("It can break. Looking for the mildest case", "깨질 수 있음. 가장 가벼운 경우를 찾는 중"),
+        _ => lang.pick("The promise can be broken. Looking for the mildest case", "조건이 깨질 수 있음. 가장 가벼운 경우를 찾는 중"),
     }
 }
 
@@ -203,10 +217,10 @@ pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
 pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
     let Some((count, is_kept)) = tried.outcome else { return Word::Running.of(lang).to_owned() };
     let (en, ko) = match (is_kept, tried.goes_on) {
-        (true, true) => ("holds with %1 (%0); still trying more", "%1에서는 지켜짐(%0). 더 많은 장애를 시험하는 중"),
-        (true, false) => ("holds with %1 (%0)", "%1에서 지켜짐(%0)"),
-        (false, _) if tried.has_held => ("helps, but still breaks with %1", "도움은 되지만 %1이면 깨짐"),
-        (false, _) => ("still breaks", "그래도 깨짐"),
+        (true, true) => ("prevents it with %1 (%0); trying more faults", "%1까지 방지(%0). 더 많은 장애를 시험하는 중"),
+        (true, false) => ("prevents it with %1 (%0)", "%1까지 방지(%0)"),
+        (false, _) if tried.has_held => ("helps, but not against %1", "도움은 되지만 %1이면 막지 못함"),
+        (false, _) => ("does not prevent it", "막지 못함"),
     };
     say(lang, en, ko, &[Arg::Text(&cases(lang, count)), Arg::Text(&faults(lang, tried.faults).to_lowercase())]).text()
 }
@@ -230,26 +244,26 @@ pub fn square(lang: Lang, promised: &Promise, fault: &str, of: &Square) -> Strin
 /// What the verdict rests on.
 pub fn rests_on(lang: Lang, tried: u64) -> String {
     let tried = cases(lang, tried);
-    say(lang, "%0: all that the list below says, and no others.", "%0: 아래 목록의 경우만 모두 시험했습니다.", &[Arg::Text(&tried)]).text()
+    say(lang, "Tried the %0 below.", "아래 %0 경우를 시험했습니다.", &[Arg::Text(&tried)]).text()
 }
 
 /// The kinds of faults that were tried, and how long each lasted.
 pub fn tried_faults(lang: Lang, kinds: &[Kind], lasts: Micros) -> String {
     let kinds = list(kinds.iter().map(|of| kind(lang, *of)));
     let args = [Arg::Text(&kinds), Arg::Text(&span(lang, lasts))];
-    say(lang, "%0; each for %1", "%0. 각각 %1 동안", &args).text()
+    say(lang, "%0, each lasting %1", "%0(각각 %1 동안)", &args).text()
 }
 
 /// How many faults a run had.
 pub fn up_to(lang: Lang, count: usize) -> String {
     let args = [Arg::Text(&count)];
-    if count == 0 { faults(lang, 0) } else { say(lang, "up to %0 in a run", "한 실행에 최대 %0번", &args).text() }
+    if count == 0 { faults(lang, 0) } else { say(lang, "up to %0 per run", "실행당 최대 %0번", &args).text() }
 }
 
 /// At how many instants faults were tried.
 pub fn instants(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
     let args = [Arg::Text(&count), Arg::Text(&first), Arg::Text(&last)];
-    say(lang, "at %0 instant|s, from %1 to %2", "%1부터 %2까지 %0개 시점", &args).text()
+    say(lang, "at %0 point|s in time, from %1 to %2", "%1부터 %2까지 %0개 시점", &args).text()
 }
 
 /// Why there can be no search.

@@ -20,6 +20,8 @@ pub struct Figure {
     pub label: &'static str,
     pub values: [String; 2],
     pub differs: bool,
+    /// For each run, whether the value counts lost records and is not 0.
+    pub is_loss: [bool; 2],
 }
 
 /// How both runs went.
@@ -28,18 +30,20 @@ pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
         label: lang.pick(en, ko),
         values: [a, b].map(|outcome| of(outcome).to_string()),
         differs: of(a) != of(b),
+        is_loss: [false; 2],
     };
     let time = |en, ko, of: fn(&Outcome) -> i64| Figure {
         label: lang.pick(en, ko),
         values: [a, b].map(|outcome| if of(outcome) > 0 { span(lang, of(outcome)) } else { "–".to_owned() }),
         differs: differ(of(a), of(b)),
+        is_loss: [false; 2],
     };
     [
         count("acknowledged", "ack 받은 레코드", |outcome| outcome.acknowledged),
-        count("lost after ack", "ack 후 유실", |outcome| outcome.lost),
+        Figure { is_loss: [a.lost > 0, b.lost > 0], ..count("lost after ack", "ack 후 유실", |outcome| outcome.lost) },
         count("stored twice", "중복 저장", |outcome| outcome.stored_twice),
-        count("work done twice", "중복 처리", |outcome| outcome.read_twice),
-        time("longest without a leader", "리더가 없던 가장 긴 시간", |outcome| outcome.leaderless),
+        count("read twice", "중복 읽기", |outcome| outcome.read_twice),
+        time("longest time without a leader", "리더 부재 최장 시간", |outcome| outcome.leaderless),
         time("slowest ack", "가장 느린 ack", |outcome| outcome.slowest_ack),
     ]
 }
@@ -60,7 +64,7 @@ pub fn result(lang: Lang, comparison: &Comparison) -> String {
     }
     let figures = figures(lang, [a, b]).into_iter().filter(|figure| figure.differs);
     let changed: Vec<String> = figures.map(|Figure { label, values: [_, b], .. }| format!("{label} {b}")).collect();
-    if changed.is_empty() { lang.pick("the same outcome so far", "아직 결과는 같음").to_owned() } else { changed.join(", ") }
+    if changed.is_empty() { lang.pick("same outcome so far", "아직 결과는 같음").to_owned() } else { changed.join(", ") }
 }
 
 /// Changes of one sort that come to the same.
@@ -151,12 +155,12 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich
             let first = say(lang, "In %0, ", "%0: ", &[here]).and(said(*side, entry));
             first.and(say(lang, "; in %0, ", ". %0: ", &[Arg::Text(&other)])).and(said(there, instead))
         }
-        None => say(lang, "Only in %0: ", "%0에만 있음: ", &[here]).and(said(*side, entry)),
+        None => say(lang, "Only in %0: ", "%0에서만 발생: ", &[here]).and(said(*side, entry)),
     };
     let is_it = |what: &What| matches!(what, What::Fact(fact) if fact == entry);
     let reason = chain.iter().rev().find(|moment| !is_it(&moment.what)).map(|cause| {
         let told = moment(lang, run.world(), cause);
-        say(lang, "What led to it: ", "원인: ", &[]).and(stated(lang, &told.who, told.said)).and(Rich::plain("."))
+        say(lang, "Cause: ", "원인: ", &[]).and(stated(lang, &told.who, told.said)).and(Rich::plain("."))
     });
     (headline.and(Rich::plain(".")), reason.unwrap_or_default())
 }
@@ -164,12 +168,12 @@ pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich
 fn in_another_order(lang: Lang, producer: &str, record: &str, is_sent_so: bool) -> (Rich, Rich) {
     let args = [Arg::Code(&record), Arg::Name(&producer)];
     let (en, ko) = if is_sent_so {
-        ("%1 sent them so, too.", "%1|이 보낸 순서도 다릅니다.")
+        ("%1 also sent them in a different order.", "%1|이 보낸 순서도 다릅니다.")
     } else {
         ("%1 sent them in the same order.", "%1|이 보낸 순서는 같았습니다.")
     };
     let headline =
-        say(lang, "From %0 on, the records of %1 stand in another order.", "%0부터 %1|이 보낸 레코드의 순서가 서로 다릅니다.", &args);
+        say(lang, "From %0 on, the records from %1 are in a different order.", "%0부터 %1|이 보낸 레코드의 순서가 서로 다릅니다.", &args);
     (headline, say(lang, en, ko, &args))
 }
 
@@ -182,7 +186,7 @@ fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &Entry), again:
     let args = [Arg::Text(&other), Arg::Name(&there.name(*successor)), Arg::Code(&lost), Arg::Name(&producer)];
     let headline = say(
         lang,
-        "In %0, %1 became the leader without %2. %3 has its ack, so it never sends it again.",
+        "In %0, %1 became the leader without %2. %3 already has the ack, so it does not retry.",
         "%0: %1|이 %2 없이 리더가 되었습니다. %3|은 이미 ack를 받아 다시 보내지 않습니다.",
         &args,
     );
@@ -229,15 +233,15 @@ pub fn same_so_far(lang: Lang, is_all_the_same: bool) -> Rich {
     if is_all_the_same {
         return say(lang, "Up to here, both runs are the same.", "여기까지는 두 실행이 같습니다.", &[]);
     }
-    say(lang, "So far, only what has colour differs.", "아직은 색이 있는 부분만 다릅니다.", &[])
+    say(lang, "So far, only the highlighted parts differ.", "지금까지는 색으로 표시한 부분만 다릅니다.", &[])
 }
 
 /// How far the run has been repeated.
 pub fn repeated_until(lang: Lang, at: Micros) -> Rich {
     say(
         lang,
-        "The run is being repeated. B has come to %0.",
-        "같은 실행을 반복하는 중입니다. B는 지금 %0입니다.",
+        "Repeating the run. B has reached %0.",
+        "같은 실행을 반복하는 중입니다. B는 %0까지 진행했습니다.",
         &[Arg::Text(&clock(at - EPOCH))],
     )
 }
@@ -249,7 +253,7 @@ pub fn twin_name(lang: Lang, change: &str) -> Rich {
 
 /// How many of the differences lie behind the playhead.
 pub fn differences_passed(lang: Lang, passed: usize, count: usize) -> String {
-    say(lang, "%0 of %1 differences up to here", "차이 %1개 중 여기까지 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
+    say(lang, "Differences up to this point: %0 of %1", "이 시점까지의 차이: %1개 중 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
 }
 
 /// A whole comparison as lines of text: the figures of both runs, the first difference with its reason, and so many that came after it.
@@ -262,7 +266,7 @@ pub fn comparison(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: us
     lines.extend(figures.iter().map(|Figure { label, values: [a, b], .. }| line(label, [a, b])));
     lines.push(String::new());
     let Some((first, rest)) = comparison.differences.split_first() else {
-        lines.push(lang.pick("No difference, apart from times.", "시간 외에는 차이가 없습니다.").to_owned());
+        lines.push(lang.pick("No difference, apart from timing.", "타이밍 외에는 차이가 없습니다.").to_owned());
         return lines;
     };
     let told = |one: &Difference| {
@@ -285,7 +289,7 @@ pub fn nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) 
     let topics = |topics: &[Rc<str>]| if topics.is_empty() { lang.pick("none", "없음").to_owned() } else { list(topics) };
     say(
         lang,
-        "There is nothing to compare: A has the topics %0, and B has %1. Both need one of the same name.",
+        "There is nothing to compare: A has the topics %0, and B has %1. They need at least one topic in common.",
         "비교할 것이 없습니다. A의 토픽은 %0, B의 토픽은 %1입니다. 이름이 같은 토픽이 양쪽에 있어야 합니다.",
         &[Arg::Code(&topics(a)), Arg::Code(&topics(b))],
     )
@@ -295,24 +299,24 @@ pub fn nothing_in_common(lang: Lang, NothingInCommon([a, b]): &NothingInCommon) 
 pub fn not_repeated(lang: Lang, stopped: &Stopped) -> Rich {
     match stopped {
         Stopped::Unknown => {
-            say(lang, "Brokers of this version don't know this protocol.", "이 버전의 브로커는 이 프로토콜을 모릅니다.", &[])
+            say(lang, "Brokers of this version don't support this protocol.", "이 버전의 브로커는 이 프로토콜을 지원하지 않습니다.", &[])
         }
         Stopped::Refused(command) => say(
             lang,
-            "The run can't be repeated like this: %0 is refused.",
+            "The run can't be repeated with this change: %0 is refused.",
             "이렇게 바꾸면 %0 명령이 거부되어 같은 실행을 반복할 수 없습니다.",
             &[Arg::Code(command)],
         ),
         Stopped::Outside => say(
             lang,
-            "Programs outside of the simulation took part, and nobody knows what they would have done.",
-            "시뮬레이션 밖의 프로그램이 참여한 실행이라, 그 프로그램이 무엇을 했을지 알 수 없습니다.",
+            "External clients took part in this run, and the simulation can't tell what they would have done.",
+            "외부 클라이언트가 참여한 실행이라, 그 클라이언트가 어떻게 동작했을지 알 수 없습니다.",
             &[],
         ),
         Stopped::TooLong => say(
             lang,
-            "The run is too long to be repeated here. A new run can be compared.",
-            "실행이 너무 길어 여기서 반복할 수 없습니다. 새 실행에서는 비교할 수 있습니다.",
+            "This run is too long to repeat here. Start a new run to compare.",
+            "실행이 너무 길어 여기서 반복할 수 없습니다. 비교하려면 새 실행을 시작하세요.",
             &[],
         ),
     }

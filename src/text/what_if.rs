@@ -2,15 +2,15 @@
 
 use super::account::{Impact, noticed, partition_line};
 use super::say::say;
-use super::{Arg, Lang, Rich, Word, broker_names, fill, list, span};
+use super::{Arg, Lang, Rich, Word, broker_names, clock, fill, list, span};
 use crate::kafka::record::TopicPartition;
 use crate::lab::what_if::{Failure, FailureMode, Outcome, Row};
-use crate::sim::Micros;
+use crate::sim::{EPOCH, Micros};
 use crate::world::account::{ClientReport, Report, Tally, Wait};
 
 /// The instant that the table is about.
 pub fn what_if_at(lang: Lang, clock: &str) -> String {
-    say(lang, "at %0, all at once", "%0에 동시에 일어난다면", &[Arg::Text(&clock)]).text()
+    say(lang, "at %0", "%0 기준", &[Arg::Text(&clock)]).text()
 }
 
 /// The brokers of a row: `rack a`, `broker-1`, `1, 2`.
@@ -29,7 +29,7 @@ pub fn do_failure(lang: Lang, row: &Row) -> String {
 
 /// How long a failure lasts.
 pub fn failure_lasts(lang: Lang, lasts: Option<Micros>) -> String {
-    lasts.map_or_else(|| lang.pick("for good", "계속").to_owned(), |lasts| span(lang, lasts))
+    lasts.map_or_else(|| lang.pick("permanent", "영구").to_owned(), |lasts| span(lang, lasts))
 }
 
 /// For how long a row was measured.
@@ -43,22 +43,27 @@ pub fn measured_for(lang: Lang, outcome: &Outcome) -> Rich {
             &args,
         )
     } else {
-        say(lang, "Measured for %0. Not all was well by then.", "%0 동안 측정했습니다. 그때까지 완전히 복구되지는 않았습니다.", &args)
+        say(
+            lang,
+            "Measured for %0. The cluster had not fully recovered by then.",
+            "%0 동안 측정했습니다. 그때까지 완전히 복구되지는 않았습니다.",
+            &args,
+        )
     }
 }
 
 /// How many rows of a kind have been counted.
 pub fn rows_counted(lang: Lang, counted: usize, all: usize) -> String {
-    say(lang, "%0 of %1 counted", "%1개 중 %0개 계산", &[Arg::Text(&counted), Arg::Text(&all)]).text()
+    say(lang, "%0 of %1 measured", "%1개 중 %0개 측정", &[Arg::Text(&counted), Arg::Text(&all)]).text()
 }
 
-/// A client that has nothing to tell, because it does nothing now.
-pub fn sends_nothing(lang: Lang, producer: &str) -> Rich {
+/// The traffic that the table assumes when no producer sends a stream.
+pub fn assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
     say(
         lang,
-        "%0 sends nothing now, so nobody knows how long its writes would wait.",
-        "지금 %0|이 아무것도 보내지 않아, 쓰기가 얼마나 기다릴지 알 수 없습니다.",
-        &[Arg::Name(&producer)],
+        "No producer is sending now, so the table assumes %1 records a second from %0. ▶ also starts that traffic.",
+        "지금은 계속 보내는 프로듀서가 없어, %0|이 레코드를 초당 %1개 보낸다고 가정했습니다. ▶를 누르면 이 트래픽도 시작됩니다.",
+        &[Arg::Name(&producers), Arg::Text(&rate)],
     )
 }
 
@@ -68,7 +73,7 @@ pub fn impact(lang: Lang, report: &Report, partition: &TopicPartition) -> Impact
     partition_line(lang, report.partition(partition).unwrap_or(&nothing), report.offline.contains(partition))
 }
 
-/// The client that waited longest, if anybody would notice.
+/// The client that waited longest, if the wait is long enough to notice.
 fn longest(outcome: &Outcome, of: fn(&Tally) -> Option<&Wait>) -> Option<(&ClientReport, &Wait)> {
     let waits = outcome.report.independent().filter_map(|client| Some((client, noticed(of(&client.tally))?)));
     waits.max_by_key(|(_, wait)| wait.lasts())
@@ -79,28 +84,28 @@ pub fn what_if(lang: Lang, failure: Failure, row: &Row) -> Option<(Rich, Rich)> 
     let outcome = row.outcome.as_ref()?;
     let who = if row.rack.is_some() { who_fails(lang, row) } else { broker_names(lang, &row.brokers) };
     let fails = match failure.mode {
-        FailureMode::Crash => lang.pick("If %0 crashed now", "지금 %0|이 죽으면"),
-        FailureMode::PowerLoss => lang.pick("If %0 lost power now", "지금 %0의 전원이 꺼지면"),
-        FailureMode::DiskLoss => lang.pick("If %0 lost the disk now", "지금 %0의 디스크가 유실되면"),
-        FailureMode::CutOff => lang.pick("If %0 were cut off now", "지금 %0의 네트워크가 끊기면"),
+        FailureMode::Crash => lang.pick("If %0 crashed at %4", "%4에 %0|이 죽으면"),
+        FailureMode::PowerLoss => lang.pick("If %0 lost power at %4", "%4에 %0의 전원이 꺼지면"),
+        FailureMode::DiskLoss => lang.pick("If %0 had a disk failure at %4", "%4에 %0의 디스크가 유실되면"),
+        FailureMode::CutOff => lang.pick("If %0 lost network access at %4", "%4에 %0의 네트워크가 끊기면"),
     };
     let (write, read) = (longest(outcome, |tally| tally.unanswered.as_ref()), longest(outcome, |tally| tally.unread.as_ref()));
     let is_used = outcome.report.partitions.iter().any(|(_, tally)| tally.acknowledged + tally.read > 0);
     let lasts = [write, read].map(|wait| wait.map(|(_, wait)| span(lang, wait.lasts())).unwrap_or_default());
     let names = [write, read].map(|wait| wait.map(|(client, _)| client.name.to_string()).unwrap_or_default());
-    let lost = outcome.report.lost();
+    let (lost, at) = (outcome.report.lost(), clock(outcome.report.since - EPOCH));
     let then = match (lost, write, read) {
         (1.., ..) => lang.pick(", %3 acknowledged record|s would be lost.", " ack를 받은 레코드 %3개가 유실됩니다."),
         (0, Some(_), _) => lang.pick(", %1 would get no ack for up to %2.", " %1|은 최대 %2 동안 ack를 받지 못합니다."),
         (0, None, Some(_)) => lang.pick(", %1 would read nothing for %2.", " %1|은 %2 동안 아무것도 읽지 못합니다."),
-        _ if is_used => lang.pick(", no client would wait for longer than a second.", " 1초 넘게 기다리는 클라이언트는 없습니다."),
+        _ if is_used => lang.pick(", no client would wait more than a second.", " 1초 넘게 기다리는 클라이언트는 없습니다."),
         _ => lang.pick(
-            ", nobody would notice: no client writes or reads now.",
-            " 알아챌 클라이언트가 없습니다. 지금은 아무도 쓰거나 읽지 않습니다.",
+            ", no client would notice, because none is writing or reading.",
+            " 쓰거나 읽는 클라이언트가 없어 아무도 영향을 받지 않습니다.",
         ),
     };
     let first = if write.is_some() { 0 } else { 1 };
-    let args = [Arg::Name(&who), Arg::Name(&names[first]), Arg::Text(&lasts[first]), Arg::Text(&lost)];
+    let args = [Arg::Name(&who), Arg::Name(&names[first]), Arg::Text(&lasts[first]), Arg::Text(&lost), Arg::Text(&at)];
     let headline = fill(&format!("{fails}{then}"), &args);
     let mut because = Vec::new();
     if lost > 0 && write.is_some() {
@@ -113,13 +118,18 @@ pub fn what_if(lang: Lang, failure: Failure, row: &Row) -> Option<(Rich, Rich)> 
     }
     if !outcome.report.offline.is_empty() {
         let args = [Arg::Code(&list(&outcome.report.offline))];
-        because.push(say(lang, "%0 would have no leader in the end.", "끝까지 %0의 리더가 없습니다.", &args));
+        because.push(say(lang, "%0 would be left without a leader.", "%0|은 리더가 없는 상태로 남습니다.", &args));
     } else if lost == 0 && is_used {
         because.push(say(lang, "No acknowledged record would be lost.", "ack를 받은 레코드는 유실되지 않습니다.", &[]));
     }
     if !outcome.healed && outcome.report.offline.is_empty() {
         let measured = span(lang, outcome.report.until - outcome.report.since);
-        because.push(say(lang, "After %0 not all was well again.", "%0 뒤에도 완전히 복구되지 않습니다.", &[Arg::Text(&measured)]));
+        because.push(say(
+            lang,
+            "The cluster would not fully recover within %0.",
+            "%0 뒤에도 완전히 복구되지 않습니다.",
+            &[Arg::Text(&measured)],
+        ));
     }
     Some((headline, Rich::sentences(because)))
 }

@@ -44,6 +44,8 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
 
     press(&browser, Word::WhatIf.of(lang))?;
     press(&browser, Word::CanItLose.of(lang))?;
+    browser.wait_for("return !!document.querySelector('[data-verdict]')")?;
+    press(&browser, Word::AskSomethingElse.of(lang))?;
     check("the question of a search", "document.querySelector('[data-ring]')")?;
     press(&browser, Word::BeginSearch.of(lang))?;
     check("its answer", "document.querySelector('[data-verdict=found]')")?;

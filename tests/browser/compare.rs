@@ -89,10 +89,10 @@ fn a_list_in_the_past_says_that_it_is_not_the_whole_run() -> Outcome {
     open_file(&browser, "lost", LOST)?;
     browser.js("playground.pause()")?;
     browser.click("one('button', '1 lost after ack')")?;
-    browser.click("one('button', 'See it with other settings')")?;
+    browser.click("one('button', 'Compare with other settings')")?;
     browser.js("playground.seek(3_000_000)")?;
-    browser.wait_for("return !!one('button', 'Count the whole run')")?;
-    browser.click("one('button', 'Count the whole run')")?;
+    browser.wait_for("return !!one('button', 'Compare the whole run')")?;
+    browser.click("one('button', 'Compare the whole run')")?;
     browser.wait_for("return one('button', 'acks=all', section('Change one thing'))?.textContent.includes('lost after ack 0')").map(|_| ())
 }
 

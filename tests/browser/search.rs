@@ -2,7 +2,7 @@
 
 use super::compare::LOST;
 use super::runs::open_file;
-use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state, tool};
+use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state, time, tool};
 use crate::driver::{Browser, Options, Site, key};
 use serde_json::json;
 
@@ -22,6 +22,19 @@ fn open_search(browser: &Browser) -> Outcome {
     browser.wait_for("return !!section('Can this lose my data?')").map(|_| ())
 }
 
+fn open_form(browser: &Browser) -> Outcome {
+    open_search(browser)?;
+    browser.click("one('button', 'Change the options')")?;
+    browser.wait_for("return !!document.querySelector('input[name=promise]')").map(|_| ())
+}
+
+/// Whether time passes.
+fn is_playing(browser: &Browser) -> Result<bool, String> {
+    let before = time(browser)?;
+    std::thread::sleep(std::time::Duration::from_millis(700));
+    Ok(time(browser)? != before)
+}
+
 /// What the search has come to.
 fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
     let told = browser.wait_for(&format!("return document.querySelector('[data-verdict={expected}]')?.textContent"))?;
@@ -29,11 +42,54 @@ fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
 }
 
 #[test]
+fn leads_from_the_opening_scene_to_a_loss_and_back() -> Outcome {
+    // Why: this is a newcomer's way. It needs no form, the picture stays at the instant that the result is about, and closing the comparison
+    // returns to the result and to the run that was searched.
+    let (browser, _site) = open_paused()?;
+    browser.js("playground.play()")?;
+    open_search(&browser)?;
+    let told = verdict(&browser, "none")?;
+    ensure(told.contains("No loss found") && !is_playing(&browser)?, || format!("time runs, or the verdict is {told:?}"))?;
+    browser.click("one('button', 'Try acks=1')")?;
+    let told = verdict(&browser, "found")?;
+    ensure(told.contains("in a copy of the run") && !is_playing(&browser)?, || format!("time runs, or the verdict is {told:?}"))?;
+    let searched_at = time(&browser)?;
+    browser.wait_for("return !!one('button', 'Runs: acks=1') && !!one('button', 'compare acks=all')")?;
+    browser.click("one('button', 'compare acks=all')")?;
+    browser.wait_for("return !!one('row', 'lost after ack10', section('acks=all'))")?;
+    let colours = "const colour = (element) => getComputedStyle(element).color, cells = one('row', 'lost after ack10', section('acks=all')).cells; \
+                   return [cells[1], one('button', 'lost', one('group', 'A: ')), cells[2]].map(colour)";
+    let colours = browser.js(colours)?;
+    ensure(colours[0] == colours[1] && colours[0] != colours[2], || format!("a loss has no colour of its own: {colours}"))?;
+    browser.click("one('button', 'Close', section('acks=all'))")?;
+    verdict(&browser, "found")?;
+    browser.wait_for("return !!one('button', 'Runs: acks=1')")?;
+    ensure(time(&browser)? == searched_at, || "the run is at another instant".into())
+}
+
+#[test]
+fn time_stands_while_the_form_is_open() -> Outcome {
+    // Why: the form announced 119 cases on one partition, and the result had 141 on another, because the run had gone on in between.
+    let (browser, _site) = open_paused()?;
+    browser.js("playground.apply('rate p1 orders 2/s key=a,b,c,d'); playground.play()")?;
+    open_form(&browser)?;
+    let cases = browser.wait_for("return one('input', '1 fault').closest('label').textContent.match(/fault(\\d+ cases)/)?.[1]")?;
+    let traffic = browser.js("return section('Can this lose my data?').textContent.match(/p1 sends two records to orders-\\d/)[0]")?;
+    browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
+    verdict(&browser, "none")?;
+    let told = browser.js("return section('Can this lose my data?').textContent")?.to_string();
+    let has = |words: &serde_json::Value| words.as_str().is_some_and(|words| told.contains(words));
+    ensure(has(&cases) && has(&traffic), || format!("the form said {cases} and {traffic}, the result {told}"))?;
+    browser.click("one('button', 'Close', section('Can this lose my data?'))")?;
+    ensure(is_playing(&browser)?, || "the run is still paused".into())
+}
+
+#[test]
 fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
     // Why: an engineer who asks wants to see it happen, show it to others, and know which setting to change.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
-    open_search(&browser)?;
+    open_form(&browser)?;
     // The price stands on the choice itself.
     browser.wait_for(
         "return /[1-9]\\d* cases.*up to/.test(all('radio', '1 fault').concat(all('input', '1 fault'))[0]?.closest('label').textContent)",
@@ -44,7 +100,7 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
     ensure(told.contains("Yes. A planned restart is enough.") && told.contains("t-0@"), || format!("the verdict is {told:?}"))?;
     let levels = browser.js("return [...document.querySelectorAll('[data-faults]')].map((level) => level.textContent)")?;
     let is_statement = |at: usize, end: &str| levels[at].as_str().is_some_and(|level| level.contains(end));
-    ensure(is_statement(0, "nothing lost") && is_statement(1, "lose a record"), || format!("the levels say {levels}"))?;
+    ensure(is_statement(0, "nothing lost") && is_statement(1, "with a lost record"), || format!("the levels say {levels}"))?;
 
     browser.wait_for("return document.querySelectorAll('[data-helps]').length > 1 && !all('listitem', '', one('list', 'What would have saved it?')).some((item) => !item.dataset.helps)")?;
     let helps = "return Object.fromEntries(all('listitem', '', one('list', 'What would have saved it?')).map((item) => [item.querySelector('code').textContent, item.dataset.helps]))";
@@ -82,14 +138,14 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
     // Why: "it went well last time" is no answer. Whoever plans a restart sees how often it does, what else to set, and why one run went wrong.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
-    open_search(&browser)?;
+    open_form(&browser)?;
     browser.click("one('button', 'How likely is it?')")?;
     browser.click("one('input', '100 records a second')")?;
     browser.js("document.activeElement.blur()")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for(&format!("return !!{}", bar("acks=1", true)))?;
     browser.click("one('button', 'Stop', section('How likely is it?'))")?;
-    browser.wait_for("return !!one('button', 'Go on', section('How likely is it?'))")?;
+    browser.wait_for("return !!one('button', 'Continue', section('How likely is it?'))")?;
     let (lost, kept) = (came(&browser, "acks=1", true)?, came(&browser, "acks=1", false)?);
     let (lost_by_all, kept_by_all) = (came(&browser, "acks=all", true)?, came(&browser, "acks=all", false)?);
     let is_fair = lost > 0 && lost_by_all == 0 && (kept_by_all - lost - kept).abs() <= 1;
@@ -121,15 +177,15 @@ fn says_in_korean_that_no_run_lost_anything() -> Outcome {
     browser.wait_for("const way = one('button', '얼마나 자주 일어날까요?'); way?.focus(); return !!way")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const chosen = document.querySelector('input[name=rate]:checked'); chosen?.focus(); return !!chosen")?;
-    // Round to the first: what this run sends anyway.
-    browser.press(&[key::DOWN, key::DOWN, key::ENTER])?;
+    ensure(browser.js("return !document.querySelector('input[name=event]')")? == json!(true), || "a choice has one option".into())?;
+    browser.press(&[key::ENTER])?;
     let kept = bar("acks=all", false);
     browser.wait_for(&format!("const stop = one('button', '멈추기'); stop?.focus(); return !!stop && !!{kept}"))?;
     browser.press(&[key::ENTER])?;
-    browser.wait_for("return /무작위 실행 \\d+번에서 ack를 받은 레코드를 잃은 적 없음/.test(one('group', 'acks=all').textContent)")?;
+    browser.wait_for("return /\\d+번 실행에서 유실 없음/.test(one('group', 'acks=all').textContent)")?;
     browser.js(&format!("{kept}.focus()"))?;
     browser.press(&[key::ENTER])?;
-    browser.wait_for("return !!one('list', '이 실행에서 한 일')").map(|_| ())
+    browser.wait_for("return !!one('list', '이 실행의 명령')").map(|_| ())
 }
 
 #[test]
@@ -137,16 +193,16 @@ fn who_is_left_out_is_named_and_searched_next() -> Outcome {
     // Why: without the leader's faults nothing is lost, and nobody may take that for the whole answer.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
-    open_search(&browser)?;
+    open_form(&browser)?;
     browser.click("document.querySelector('[data-ring=broker-1]')")?;
-    browser.click("one('button', 'Leave some out')")?;
+    browser.click("one('button', 'Exclude nodes')")?;
     browser.wait_for("return !one('checkbox', 'broker-1').checked && playground.state().brokers[1].running")?;
     browser.click("one('input', '1 fault')?.closest('label')")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     verdict(&browser, "none")?;
-    browser.wait_for("return ['controllers', 'clients'].every((who) => one('button', `faults of ${who}`, one('list', 'Not tried')))")?;
-    browser.wait_for("return !one('button', 'faults of broker-1').disabled")?;
-    browser.click("one('button', 'faults of broker-1')")?;
+    browser.wait_for("return ['controllers', 'clients'].every((who) => one('button', `faults in ${who}`, one('list', 'Not tried')))")?;
+    browser.wait_for("return !one('button', 'faults in broker-1').disabled")?;
+    browser.click("one('button', 'faults in broker-1')")?;
     verdict(&browser, "found").map(|_| ())
 }
 
@@ -156,7 +212,6 @@ fn tells_of_the_loss_that_it_found_and_not_of_an_earlier_one() -> Outcome {
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
     open_search(&browser)?;
-    browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     verdict(&browser, "found")?;
     let story = browser.js("return one('list', 'How it happens').textContent")?.to_string();
     ensure(story.contains("broker-2 appends") && !story.contains("broker-1 appends"), || story.clone())
@@ -168,7 +223,6 @@ fn a_square_opens_its_run() -> Outcome {
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
     open_search(&browser)?;
-    browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     verdict(&browser, "found")?;
     let broken = browser.js("return document.querySelectorAll('td [data-outcome=broken]').length")?;
     ensure(number(&broken, "") > 1, || format!("{broken} squares break the promise"))?;
@@ -183,7 +237,8 @@ fn is_stopped_and_resumed_while_the_page_goes_on() -> Outcome {
     // Why: a search can take minutes. Nobody should have to wait for it, or lose what it has done.
     const KEPT: &str = "document.querySelectorAll('td [data-outcome=kept]').length";
     let (browser, _site) = open_paused()?;
-    open_search(&browser)?;
+    open_form(&browser)?;
+    browser.click("one('input', '2 faults')?.closest('label')")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     browser.wait_for(&format!("return !!document.querySelector('[data-faults=\"2\"]') && {KEPT} > 0"))?;
     // Closing it leaves it running, and the page can be used.
@@ -197,11 +252,11 @@ fn is_stopped_and_resumed_while_the_page_goes_on() -> Outcome {
     browser.click("one('button', 'Stop', section('Can this lose my data?'))")?;
     verdict(&browser, "stopped")?;
     let kept = number(&browser.js(&format!("return {KEPT}"))?, "");
-    browser.click("one('button', 'Go on', section('Can this lose my data?'))")?;
+    browser.click("one('button', 'Continue', section('Can this lose my data?'))")?;
     browser.wait_for(&format!("return !!document.querySelector('[data-verdict=searching]') && {KEPT} > {kept}"))?;
     browser.click("one('button', 'Stop', section('Can this lose my data?'))")?;
     verdict(&browser, "stopped")?;
-    browser.click("one('button', 'Ask something else')")?;
+    browser.click("one('button', 'Change the options')")?;
 
     browser.click("one('input', '1 fault')?.closest('label')")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
@@ -221,6 +276,8 @@ fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
     browser.js("one('button', '장애 영향').focus()")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const way = one('button', '데이터를 잃을 수 있을까요?'); way?.focus(); return !!way")?;
+    browser.press(&[key::ENTER])?;
+    browser.wait_for("const way = one('button', '옵션 바꾸기'); way?.focus(); return !!way")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for("const first = document.querySelector('input[name=promise]'); first?.focus(); return !!first")?;
     browser.press(&[key::DOWN; 6])?;

@@ -50,7 +50,7 @@ fn a_fault_that_never_strikes_fails_the_run() {
     // Why: with a wrong name in its scenario, a test breaks nothing and proves nothing.
     let run = test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |_| {});
     assert_eq!(run.code, Some(1), "{}", run.said);
-    assert!(run.said.contains("Never set off, so not tested:\n  on Produce order nth=40 kill 1\n"), "{}", run.said);
+    assert!(run.said.contains("Never triggered, so not tested:\n  on Produce order nth=40 kill 1\n"), "{}", run.said);
     assert!(run.junit.contains(r#"failures="1""#), "{}", run.junit);
 }
 
@@ -80,7 +80,7 @@ on Produce orders-0 nth=2 lose response\n";
     };
     assert_eq!(timeless(&first.said), timeless(&second.said));
     assert!(first.said.starts_with("1 of 2 promises broken.\n  BROKEN  No record is stored twice (0:"), "{}", first.said);
-    assert!(first.said.contains("1 record stored once more; the first is orders-0@2."), "{}", first.said);
+    assert!(first.said.contains("1 record duplicated; the first is orders-0@2."), "{}", first.said);
     // Other attributes are against the schema that Jenkins checks by.
     for part in
         [r#"<testsuites name="playground" tests="3" failures="1" errors="0">"#, r#"<failure message="Broken: No record is stored twice""#]

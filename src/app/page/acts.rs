@@ -1,7 +1,7 @@
 //! What a person asks of the page: each act goes to whatever it belongs to.
 
 use super::Page;
-use crate::app::act::{Act, MainView, RailPage, Summary, WhatIf};
+use crate::app::act::{Act, MainView, RailPage, Run, Summary, WhatIf};
 use crate::app::panels::runs;
 use crate::app::panels::selection::{configure::configure, link_faults};
 use crate::app::stage::inside::crew;
@@ -31,6 +31,7 @@ impl Page {
             Act::Time(time) => {
                 // Whoever lets time run has read what the link shows.
                 screen.notice.take_if(|notice| matches!(notice, Notice::Shared { .. }));
+                screen.paused_by_panel = None;
                 run.time(time);
             }
             Act::Undo => run.undo(),
@@ -50,14 +51,23 @@ impl Page {
                 run.go_on(commands.into_iter().collect(), &screen.ui.on);
             }
             Act::OpenTwin(change) => run.open_twin(&change),
-            Act::Compare(change) => {
-                let leads_back = change.is_none() && panels.questions.shared().is_some();
-                screen.compare(change);
-                if leads_back {
+            Act::Compare(None) => {
+                let from = screen.compared_from.take();
+                screen.compare(None);
+                if let Some((page, run)) = from {
+                    if screen.run.session.borrow().runs.has(run) {
+                        runs::act(Run::Return(run), &mut panels.questions, screen);
+                    }
+                    screen.open.page(page);
+                } else if panels.questions.shared().is_some() {
                     screen.open.page(RailPage::Question);
                 }
             }
-            Act::KeepTwin => run.keep_twin(),
+            Act::Compare(change) => screen.compare(change),
+            Act::KeepTwin => {
+                run.keep_twin();
+                screen.compared_from = None;
+            }
 
             // What is open.
             Act::Open(RailPage::None) | Act::Select(None) if screen.open.page == RailPage::Question => panels.questions.go_back(screen),
@@ -69,8 +79,10 @@ impl Page {
             Act::OpenInside(thing) => screen.open_inside(thing),
             Act::Open(page) => {
                 screen.open(page);
-                if page == RailPage::Questions {
-                    panels.questions.open_shelf(screen);
+                match page {
+                    RailPage::Questions => panels.questions.open_shelf(screen),
+                    RailPage::Search => panels.search.open(screen),
+                    _ => {}
                 }
             }
             Act::Go(main) => screen.go(main),
@@ -106,5 +118,6 @@ impl Page {
             Act::Load => panels.in_out.load(screen),
             Act::Incident(act) => panels.incident.act(&act, screen),
         }
+        screen.resume_after_panel();
     }
 }

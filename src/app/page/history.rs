@@ -142,6 +142,9 @@ impl Page {
         if !is_present && !is_kept {
             return;
         }
+        if let Some((page, _)) = self.screen.compared_from.take_if(|_| step.twin.is_none()) {
+            self.screen.open.page(page);
+        }
         if !is_present {
             runs::act(Run::Return(step.run), &mut self.panels.questions, &mut self.screen);
         }

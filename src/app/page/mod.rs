@@ -103,7 +103,16 @@ impl Component for Page {
         let ui = Ui { lang: settings.lang, on: link.callback(Msg::Act) };
         let mut page = Page {
             _listeners: listeners(ctx, &run),
-            screen: Screen { ui, settings, open: Open::first(), notice: None, status: Default::default(), run },
+            screen: Screen {
+                ui,
+                settings,
+                open: Open::first(),
+                notice: None,
+                status: Default::default(),
+                run,
+                paused_by_panel: None,
+                compared_from: None,
+            },
             panels: Panels { questions: questions::QuestionsState::remembered(), ..Panels::default() },
             step: history::Step::default(),
             place: history::Place::default(),

@@ -695,7 +695,9 @@ impl Cluster {
         let node = self.client_node(name);
         let first_number = self.next_records.get(&node).copied().unwrap_or(0);
         let client = Producer::new(node, config, self.bootstrap(), first_number);
-        let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number: 0, rate_count: 0 };
+        // A tick of the closed producer's stream may still be queued. It must not match a new stream, or that would run twice.
+        let rate_number = self.producer(node).map_or(0, |closed| closed.rate_number);
+        let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number, rate_count: 0 };
         self.open(node, ClientNode::Producer(producer));
         if self.is_uneven() {
             self.network.let_sleep(self.now, node);

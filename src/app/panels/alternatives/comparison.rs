@@ -59,8 +59,15 @@ pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> 
     }
 }
 
-fn figure(Figure { label, values: [a, b], differs }: Figure) -> Html {
-    html! { <tr class={differs.then_some("is-different")}><th scope="row">{ label }</th><td class="num">{ a }</td><td class="num">{ b }</td></tr> }
+fn figure(Figure { label, values, differs, is_loss }: Figure) -> Html {
+    html! {
+        <tr class={differs.then_some("is-different")}>
+            <th scope="row">{ label }</th>
+            for (value, is_loss) in values.into_iter().zip(is_loss) {
+                <td class={classes!("num", is_loss.then_some("is-lost"))}>{ value }</td>
+            }
+        </tr>
+    }
 }
 
 fn difference(ui: &Ui, title: Word, DifferenceView { at, clock, headline, because }: &DifferenceView) -> Html {

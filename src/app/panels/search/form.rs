@@ -26,8 +26,10 @@ pub(super) struct FormView {
     refused: Option<AttrValue>,
     /// What it would take; `None` until that is known.
     price: Option<Price>,
+    /// Whether the price is about the instant on the screen. With more than one fault it is always an estimate.
+    pub(super) is_price_exact: bool,
     /// Why nothing could be found, and what to add.
-    pub(super) lacks: Option<(Word, Word)>,
+    lacks: Option<(Word, Word)>,
     pub(super) nodes: Vec<Ring>,
     topics: Vec<Rc<str>>,
     senders: Vec<(Rc<str>, Vec<TopicPartition>)>,
@@ -35,14 +37,6 @@ pub(super) struct FormView {
 
 impl FormView {
     pub(super) fn new(world: &World, asked: &SearchForm, refused: Option<AttrValue>, price: Option<Price>) -> FormView {
-        let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
-        let lacks = if !has_something_to_lose(world) {
-            Some((Word::NothingToLose, Word::AddProducer))
-        } else if !has_readers && promise(&asked.promise()).is_ok_and(|promise| promise.needs_readers()) {
-            Some((Word::NobodyReads, Word::AddConsumer))
-        } else {
-            None
-        };
         let ring = |node| {
             let name = world.name(node);
             Ring { node, is_spared: asked.spared.iter().any(|spared| **spared == *name), name }
@@ -50,7 +44,8 @@ impl FormView {
         FormView {
             refused,
             price,
-            lacks,
+            is_price_exact: false,
+            lacks: lacks(world, asked),
             nodes: asked.roles.iter().flat_map(|role| role.nodes(world)).filter(|node| world.is_up(*node)).map(ring).collect(),
             topics: topics(world).cloned().collect(),
             senders: senders(world, asked.topic.as_deref()),
@@ -58,8 +53,20 @@ impl FormView {
     }
 }
 
+/// Why a search could find nothing in this world, and what to add.
+pub(super) fn lacks(world: &World, asked: &SearchForm) -> Option<(Word, Word)> {
+    let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
+    if !has_something_to_lose(world) {
+        Some((Word::NothingToLose, Word::AddProducer))
+    } else if !has_readers && promise(&asked.promise()).is_ok_and(|promise| promise.needs_readers()) {
+        Some((Word::NobodyReads, Word::AddConsumer))
+    } else {
+        None
+    }
+}
+
 pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) -> Html {
-    let FormView { refused, price, lacks, nodes, topics, senders } = view;
+    let FormView { refused, price, is_price_exact, lacks, nodes, topics, senders } = view;
     let oninput = {
         let (form, nodes) = (form.clone(), nodes.clone());
         ui.act_of(move |_: InputEvent| Some(Act::Search(Search::Choose(read(&Fields::of(form.cast::<HtmlFormElement>()?)?, &nodes)))))
@@ -75,11 +82,12 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
     };
     let many = |count: usize| {
         let price = price.as_ref().and_then(|price| Some((*price.cases.get(count - 1)?, price.each)));
+        let sign = if count == 1 && *is_price_exact { "" } else { "≈" };
         html! {
             <label>
                 <input type="radio" class="visually-hidden" name="faults" value={count.to_string()} checked={asked.faults == count} />
                 <b>{ faults(ui.lang, count) }</b>
-                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| about(ui.lang, count)) }</span>
+                <span class="num">{ price.map_or_else(|| "…".to_owned(), |(count, _)| sign.to_owned() + &about(ui.lang, count)) }</span>
                 <span class="num">{ price.map(|(count, each)| at_most(ui.lang, each.saturating_mul(count as Micros))) }</span>
             </label>
         }
@@ -88,6 +96,10 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
     html! {
         <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Search(Search::Begin)))}>
             <p>{ ui.say(Word::CanItLoseLead) }</p>
+            if let Some((why, add)) = lacks {
+                <p class="bad">{ ui.say(*why) }</p>
+                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Add))}>{ ui.say(*add) }{ "…" }</button>
+            }
             <fieldset>
                 <legend>{ ui.say(Word::WhatMustHold) }</legend>
                 { for PROMISES.iter().map(promised) }
@@ -141,10 +153,6 @@ pub(super) fn ask(ui: &Ui, asked: &SearchForm, view: &FormView, form: &NodeRef) 
                 <legend>{ ui.say(Word::HowManyFaults) }</legend>
                 { for (1..=MOST_FAULTS).map(many) }
             </fieldset>
-            if let Some((why, add)) = lacks {
-                <p class="bad">{ ui.say(*why) }</p>
-                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Add))}>{ ui.say(*add) }{ "…" }</button>
-            }
             <button class="button is-primary" disabled={lacks.is_some()}>{ ui.say(Word::BeginSearch) }{ " " }<kbd>{ "Enter" }</kbd></button>
             for (producer, partitions) in senders {
                 <p class="dim">{ rich(&sends_meanwhile(ui.lang, producer, partitions)) }</p>

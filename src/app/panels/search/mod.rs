@@ -20,9 +20,10 @@ use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::inquiry::{News, Price, Task, Tried, Wish};
-use kafka_playground::search::promise;
+use kafka_playground::search::remedy::{ACKS_1, other_acks};
 use kafka_playground::search::report::{Question, Report};
 use kafka_playground::search::schedule::Found;
+use kafka_playground::search::{SearchError, promise};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{level_is_done, nothing_found, wrong};
 use kafka_playground::text::{Lang, Rich, Word};
@@ -41,19 +42,28 @@ pub(crate) struct SearchState {
     /// Why it can't be asked like this, in English and Korean.
     refused: Option<[String; 2]>,
     price: Option<Price>,
+    /// The instant that the price is about.
+    priced_at: Micros,
     /// Prices the question, or searches.
     worker: Option<Worker>,
     search: Option<Begun>,
     view: Rc<SearchView>,
 }
 
+/// The run that is searched.
+struct Start {
+    run: RunId,
+    /// The instant from which faults strike, and how many commands the run had then.
+    at: Micros,
+    commands: usize,
+    /// Its scenario with `acks=1`, if its producers have `acks=all`.
+    with_acks_1: Option<String>,
+}
+
 /// A search that has begun, and may have ended.
 struct Begun {
     promise: Promise,
-    /// The instant from which faults strike, and how many commands the run had then.
-    at: Rc<str>,
-    commands: usize,
-    run: RunId,
+    start: Start,
     is_outdated: bool,
     report: Option<Rc<Report>>,
     goes_on: bool,
@@ -64,17 +74,26 @@ struct Begun {
     lang: Lang,
     /// The found run, once it was replayed.
     replayed: Option<RunId>,
+    /// The run of the square that was opened last.
+    opened: Option<RunId>,
 }
 
 impl SearchState {
+    /// The panel was opened. A search with one fault takes seconds, so it starts at once, unless there is a result for what is on the screen.
+    pub(crate) fn open(&mut self, screen: &mut Screen) {
+        if self.asked.faults == 1 && self.search.as_ref().is_none_or(|begun| !begun.is_about(screen) && !begun.has_random_runs()) {
+            self.begin_here(screen);
+        }
+    }
+
     pub(crate) fn act(&mut self, act: &Search, screen: &mut Screen) {
-        if matches!(act, Search::Begin | Search::Next(_) | Search::AskAgain) {
+        if matches!(act, Search::Begin | Search::Next(_) | Search::TryAcks1 | Search::AskAgain) {
             screen.open.show_from_top();
         }
         match act {
             Search::Choose(asked) => {
                 (self.asked, self.price) = (asked.clone(), None);
-                self.refused = promise(&asked.promise()).err().map(|why| [Lang::En, Lang::Ko].map(|lang| wrong(lang, &why).text()));
+                self.refused = promise(&asked.promise()).err().map(|why| in_both_languages(&why));
                 if self.search.is_none() {
                     self.worker = None;
                 }
@@ -87,11 +106,9 @@ impl SearchState {
                 }
                 self.act(&Search::Choose(asked), screen);
             }
-            Search::Begin if self.search.is_none() && self.view.form.lacks.is_none() => {
-                let lab = &screen.run.session.borrow().player.lab;
-                self.begin(self.question(&lab.scenario_so_far()), clock_at(lab.now()), lab.applied(), screen);
-            }
+            Search::Begin if self.search.as_ref().is_none_or(|begun| begun.is_outdated) => self.begin_here(screen),
             Search::Begin => {}
+            Search::TryAcks1 => self.try_acks_1(screen),
             Search::Next(asked) => self.next(asked, screen),
             Search::Stop => self.wish(Wish::Stop),
             Search::GoOn => self.go_on(0, screen),
@@ -99,14 +116,11 @@ impl SearchState {
             Search::AskAgain => (self.search, self.worker, self.price) = (None, None, None),
             Search::News(news) => self.hear(news.as_deref(), screen),
             Search::Replay(at) => self.replay(*at, screen),
-            Search::Compare(setting) => {
-                self.replay(None, screen);
-                screen.compare(Some(Change::setting(setting.clone())));
-            }
+            Search::Compare(setting) => self.compare(setting, screen),
             Search::Open(square) => self.wish(Wish::Open(*square)),
             Search::CopyLink => {
                 if let Some((begun, found)) = self.search.as_ref().and_then(|begun| Some((begun, begun.found.as_ref()?))) {
-                    runs::copy_link(&found.link(), begun.at.clone(), screen);
+                    runs::copy_link(&found.link(), clock_at(begun.start.at), screen);
                 }
             }
         }
@@ -126,15 +140,26 @@ impl SearchState {
         self.worker = Worker::start(task, screen.ui.on.reform(|news: Option<News>| Act::Search(Search::News(news.map(Rc::new)))));
     }
 
-    /// Searches from an instant on, at which the run had so many commands.
-    fn begin(&mut self, question: Question, at: Rc<str>, commands: usize, screen: &Screen) {
+    /// Searches the run on the screen, from the playhead on.
+    fn begin_here(&mut self, screen: &mut Screen) {
+        screen.pause_for_panel();
+        (self.search, self.worker, self.price) = (None, None, None);
+        let session = screen.run.session.borrow();
+        let lab = &session.player.lab;
+        if form::lacks(lab.world(), &self.asked).is_none() {
+            let scenario = lab.scenario_so_far();
+            let with_acks_1 = other_acks(&scenario, lab.world()).filter(|other| other.setting == ACKS_1).map(|other| other.scenario);
+            let start = Start { run: session.runs.present(), at: lab.now(), commands: lab.applied(), with_acks_1 };
+            self.begin(self.question(&scenario), start, screen);
+        }
+    }
+
+    fn begin(&mut self, question: Question, start: Start, screen: &Screen) {
         let Ok(promise) = promise(&question.promise) else { return };
         self.start(&Task::Search(question), screen);
         self.search = Some(Begun {
             promise,
-            at,
-            commands,
-            run: screen.run.session.borrow().runs.present(),
+            start,
             is_outdated: false,
             report: None,
             goes_on: true,
@@ -144,14 +169,38 @@ impl SearchState {
             found: None,
             lang: screen.ui.lang,
             replayed: None,
+            opened: None,
         });
     }
 
     /// Searches the same run for more.
     fn next(&mut self, asked: &SearchForm, screen: &Screen) {
-        let Some(Begun { at, commands, report: Some(report), .. }) = self.search.take() else { return };
+        let Some(Begun { start, report: Some(report), .. }) = self.search.take() else { return };
         self.asked = asked.clone();
-        self.begin(self.question(&report.question.scenario), at, commands, screen);
+        self.begin(self.question(&report.question.scenario), start, screen);
+    }
+
+    /// Opens the searched run with `acks=1` as a run of its own, so that the picture shows what is searched next.
+    fn try_acks_1(&mut self, screen: &mut Screen) {
+        let Some(scenario) = self.search.take().and_then(|begun| begun.start.with_acks_1) else { return };
+        match Player::open(&scenario) {
+            Ok(player) => {
+                screen.run.session.borrow_mut().open_link(player, ACKS_1);
+                screen.begin_again();
+                self.begin_here(screen);
+            }
+            Err((line, why)) => (self.refused, self.worker) = (Some(in_both_languages(&SearchError::Scenario(line, why))), None),
+        }
+    }
+
+    /// Shows the found run beside itself with another setting. It opens at its end, where all differences are known.
+    fn compare(&mut self, setting: &str, screen: &mut Screen) {
+        let from = screen.run.session.borrow().runs.present();
+        self.replay(None, screen);
+        let end = screen.run.session.borrow().player.lab.end_at();
+        screen.run.time(Time::At(end));
+        screen.compare(Some(Change::setting(setting)));
+        screen.compared_from = Some((RailPage::Search, from));
     }
 
     /// Goes on where it was stopped, with so many random runs in the end if there were to be none.
@@ -179,8 +228,9 @@ impl SearchState {
             Some(News::Searched { report, goes_on }) => begun.searched(report, *goes_on, screen),
             Some(News::Remedies(tried)) => begun.remedies = Rc::new(tried.clone()),
             Some(News::Run(found)) => {
-                if let Some(run) = FoundRun::new(screen.ui.lang, found, &begun.promise, begun.commands) {
+                if let Some(run) = FoundRun::new(screen.ui.lang, found, &begun.promise, begun.start.commands) {
                     show(&run.player, &run.name, screen);
+                    begun.opened = Some(screen.run.session.borrow().runs.present());
                 }
             }
             Some(News::Refused(why)) => (self.refused, self.search, self.worker) = (Some(why.clone()), None, None),
@@ -208,16 +258,21 @@ impl SearchState {
 
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let is_open = screen.open.page == RailPage::Search;
+        let (now, is_playing) = {
+            let player = &screen.run.session.borrow().player;
+            (player.lab.now(), player.playing)
+        };
         match &mut self.search {
             Some(begun) => begun.refresh(is_open, screen),
-            // What it would take depends on the run and its instant. While time runs, the first answer is good enough.
+            // What it would take depends on the run and its instant. While time runs, the first answer serves as an estimate.
             None if is_open => {
-                if screen.run.has_moved && self.worker.is_none() {
+                if (screen.run.has_moved || !is_playing && self.priced_at != now) && self.worker.is_none() {
                     self.forget_run();
                 }
                 if self.price.is_none() && self.worker.is_none() && self.refused.is_none() {
                     let question = self.question(&screen.run.session.borrow().player.lab.scenario_so_far());
                     self.start(&Task::Price(question), screen);
+                    self.priced_at = now;
                 }
             }
             None => self.forget_run(),
@@ -227,13 +282,14 @@ impl SearchState {
         if is_open && self.search.is_none() {
             let refused = self.refused.as_ref().map(|why| lang.of(why).to_owned().into());
             form = FormView::new(run.session.borrow().player.lab.world(), &self.asked, refused, self.price.clone());
+            form.is_price_exact = self.priced_at == now;
         }
         run.overlay.rings.clone_from(&form.nodes);
         if !form.nodes.is_empty() && !run.is_hidden(&screen.open) {
             run.narration.say(Rich::plain(Word::RingsMayFail.of(lang)), Rich::plain(Word::RingsLeaveOut.of(lang)));
             (run.narration.why, run.overlay.hint) = (None, Some(Hint::None));
         }
-        let view = SearchView { asked: self.asked.clone(), form, answer: self.search.as_ref().map(Begun::answer) };
+        let view = SearchView { asked: self.asked.clone(), form, answer: self.search.as_ref().map(|begun| begun.answer(screen)) };
         set_if_changed(&mut self.view, view);
     }
 
@@ -252,6 +308,10 @@ impl SearchState {
     pub(crate) fn entry(&self, ui: &Ui) -> Html {
         html! { <Entry {ui} view={&self.view} /> }
     }
+}
+
+fn in_both_languages(why: &SearchError) -> [String; 2] {
+    [Lang::En, Lang::Ko].map(|lang| wrong(lang, why).text())
 }
 
 /// Opens a run of its own, where faults are about to strike.
@@ -289,7 +349,7 @@ impl Begun {
 
     fn open_found(&mut self, lang: Lang) {
         let found = self.report.as_ref().and_then(|report| report.found.as_ref());
-        self.found = found.and_then(|found: &Found| FoundRun::new(lang, found, &self.promise, self.commands));
+        self.found = found.and_then(|found: &Found| FoundRun::new(lang, found, &self.promise, self.start.commands));
         self.lang = lang;
     }
 
@@ -299,16 +359,27 @@ impl Begun {
         last.is_some_and(|(level, faults)| level.is_done && level.faults == faults)
     }
 
+    /// Whether the screen shows where the search began, or one of the runs that it found.
+    fn is_about(&self, screen: &Screen) -> bool {
+        let session = screen.run.session.borrow();
+        let (run, lab, start) = (session.runs.present(), &session.player.lab, &self.start);
+        (run, lab.now(), lab.applied()) == (start.run, start.at, start.commands) || [self.replayed, self.opened].contains(&Some(run))
+    }
+
+    fn has_random_runs(&self) -> bool {
+        self.report.as_ref().is_some_and(|report| report.question.random > 0)
+    }
+
     /// Whether the found run is on the screen.
     fn is_shown(&self, screen: &Screen) -> bool {
         self.replayed == Some(screen.run.session.borrow().runs.present())
     }
 
     fn refresh(&mut self, is_open: bool, screen: &mut Screen) {
-        if is_open && screen.run.session.borrow().runs.present() == self.run {
+        if is_open && screen.run.session.borrow().runs.present() == self.start.run {
             let lab = &screen.run.session.borrow().player.lab;
             let is_change = |command: &Command| !matches!(command, Command::Send { .. } | Command::Produce { .. });
-            self.is_outdated = lab.acts(self.commands).any(|(_, given)| is_change(&given.command));
+            self.is_outdated = lab.acts(self.start.commands).any(|(_, given)| is_change(&given.command));
         }
         if self.found.is_some() && self.lang != screen.ui.lang {
             self.open_found(screen.ui.lang);
@@ -319,10 +390,12 @@ impl Begun {
         }
     }
 
-    fn answer(&self) -> Answer {
+    fn answer(&self, screen: &Screen) -> Answer {
         Answer {
             promise: self.promise.clone(),
-            at: self.at.clone(),
+            at: clock_at(self.start.at),
+            is_shown: self.is_shown(screen),
+            can_try_acks_1: self.start.with_acks_1.is_some() && self.promise == Promise::NothingLost,
             report: self.report.clone(),
             goes_on: self.goes_on,
             is_done: self.is_done(),

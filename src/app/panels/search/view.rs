@@ -6,16 +6,17 @@ use super::grid::grid;
 use crate::app::act::{Act, RailPage, Search, SearchForm};
 use crate::app::stage::why::row_to;
 use crate::app::ui::{Ui, ViewProps, icon, rich};
+use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::search::fault::Kind;
 use kafka_playground::search::inquiry::Tried;
 use kafka_playground::search::report::{Level, Report};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::search::{
-    at_random, breaks_already, faults, faults_of, instants, kind, left, level, nobody_wrote, nothing_found, outcome_of, rests_on, role,
-    since, tried_faults, up_to, writes_to, writes_to_more,
+    at_random, breaks_already, faults, faults_of, found_in_copy, instants, kind, left, level, nobody_wrote, nothing_found, outcome_of,
+    rests_on, role, sends_meanwhile, since, tried_faults, up_to, writes_to, writes_to_more,
 };
 use kafka_playground::text::{Word, clock, list};
-use kafka_playground::world::command::Promise;
+use kafka_playground::world::command::{Command, Promise};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
@@ -36,6 +37,9 @@ pub(super) struct Answer {
     pub(super) promise: Promise,
     /// The instant from which faults strike.
     pub(super) at: Rc<str>,
+    /// The found run is on the screen.
+    pub(super) is_shown: bool,
+    pub(super) can_try_acks_1: bool,
     pub(super) report: Option<Rc<Report>>,
     pub(super) goes_on: bool,
     /// Every case was tried.
@@ -55,12 +59,22 @@ pub(super) fn Panel(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     html! {
         <section class="panel search">
             { ui.title(Word::CanItLose, Html::default()) }
-            { view.answer.as_ref().map_or_else(|| ask(ui, &view.asked, &view.form, &form), |answer| answered(ui, &view.asked, answer)) }
-            <div class="search-odds">
-                <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Odds))}>{ ui.say(Word::HowLikely) }</button>
-                <p class="dim">{ ui.say(Word::HowLikelyWhy) }</p>
-            </div>
+            if let Some(answer) = &view.answer {
+                { answered(ui, &view.asked, answer) }
+            } else {
+                { ask(ui, &view.asked, &view.form, &form) }
+                { to_odds(ui) }
+            }
         </section>
+    }
+}
+
+fn to_odds(ui: &Ui) -> Html {
+    html! {
+        <div class="search-odds">
+            <button type="button" class="button" onclick={ui.act(Act::Open(RailPage::Odds))}>{ ui.say(Word::HowLikely) }</button>
+            <p class="dim">{ ui.say(Word::HowLikelyWhy) }</p>
+        </div>
     }
 }
 
@@ -94,8 +108,14 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
                 <b>{ headline(ui, answer) }</b>
                 if let Some(found) = found {
                     <p>{ rich(&found.proof) }</p>
+                    if !answer.is_shown {
+                        <p>{ found_in_copy(ui.lang, at) }</p>
+                    }
                 } else if *is_done {
                     <p>{ rests_on(ui.lang, tried) }</p>
+                    if report.is_some_and(|report| report.question.meanwhile.is_empty()) {
+                        <p>{ ui.say(Word::NobodySends) }</p>
+                    }
                     if let Some(report) = report.filter(|report| !report.other_topics.is_empty()) {
                         <p>{ rich(&nobody_wrote(ui.lang, &report.other_topics)) }</p>
                     }
@@ -105,6 +125,12 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
             </div>
             if answer.is_outdated {
                 <p class="bad">{ ui.say(Word::ChangedSince) }</p>
+                <div class="search-buttons">{ button(ui, Word::SearchAgain, Search::Begin) }</div>
+            } else if *is_done && found.is_none() && answer.can_try_acks_1 {
+                <div class="search-buttons">
+                    <button type="button" class="button is-primary" onclick={ui.act(Act::Search(Search::TryAcks1))}>{ ui.say(Word::TryAcks1) }</button>
+                </div>
+                <p class="dim">{ ui.say(Word::TryAcks1Why) }</p>
             }
             if let Some(found) = found {
                 { steps(ui, found) }
@@ -117,6 +143,7 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
                 <p class="bad" role="alert">{ ui.say(Word::SearchBrokeOff) }</p>
             }
             { buttons(ui, answer) }
+            { to_odds(ui) }
             if let Some(report) = report.filter(|report| if found.is_some() { is_found_in_whole_level(report) } else { *is_done }) {
                 { covered(ui, asked, report, *goes_on) }
             }
@@ -221,27 +248,32 @@ fn levels(ui: &Ui, answer: &Answer, report: &Report) -> Html {
     }
 }
 
+fn button(ui: &Ui, word: Word, act: Search) -> Html {
+    html! { <button type="button" class="button" onclick={ui.act(Act::Search(act))}>{ ui.say(word) }</button> }
+}
+
 fn buttons(ui: &Ui, answer: &Answer) -> Html {
-    let button = |word: Word, act: Search| {
-        html! { <button type="button" class="button" onclick={ui.act(Act::Search(act))}>{ ui.say(word) }</button> }
-    };
     html! {
         <>
             <div class="search-buttons">
                 if answer.goes_on {
-                    { button(Word::StopSearch, Search::Stop) }
-                } else {
-                    if answer.found.is_none() && !answer.is_done && answer.report.is_some() {
-                        { button(Word::GoOnSearching, Search::GoOn) }
-                    }
-                    { button(Word::AskSomethingElse, Search::AskAgain) }
+                    { button(ui, Word::StopSearch, Search::Stop) }
+                } else if answer.found.is_none() && !answer.is_done && answer.report.is_some() {
+                    { button(ui, Word::GoOnSearching, Search::GoOn) }
                 }
+                { button(ui, Word::AskSomethingElse, Search::AskAgain) }
             </div>
             if answer.goes_on {
                 <p class="dim">{ answer.left.map(|time| format!("{}. ", left(ui.lang, time))) }{ ui.say(Word::SearchGoesOn) }</p>
             }
         </>
     }
+}
+
+/// The traffic of a search in the words of its form. Each partition has two lines, of which the second begins with `after`.
+fn sends(ui: &Ui, line: &str) -> Option<Html> {
+    let Ok(Command::Send { producer, send }) = Command::parse(line) else { return None };
+    Some(html! { <div>{ rich(&sends_meanwhile(ui.lang, &producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
 }
 
 /// What the verdict rests on, and what it says nothing about.
@@ -262,7 +294,7 @@ fn covered(ui: &Ui, asked: &SearchForm, report: &Report, goes_on: bool) -> Html 
     };
     let meanwhile = match &question.meanwhile[..] {
         [] => html! { ui.say(Word::NobodySends) },
-        lines => lines.iter().map(|line| html! { <div><code>{ line }</code></div> }).collect(),
+        lines => lines.iter().filter_map(|line| sends(ui, line)).collect(),
     };
     let others = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {

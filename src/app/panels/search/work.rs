@@ -4,8 +4,6 @@
 use js_sys::Date;
 use kafka_playground::search::inquiry::{Inquiry, News, Task};
 use kafka_playground::sim::Micros;
-use kafka_playground::text::Lang;
-use kafka_playground::text::search::wrong;
 use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]
@@ -21,7 +19,7 @@ impl Work {
     pub fn new(task: JsValue) -> Result<Work, JsValue> {
         let (inquiry, refused) = match Inquiry::new(serde_wasm_bindgen::from_value::<Task>(task)?) {
             Ok(inquiry) => (Some(inquiry), None),
-            Err(why) => (None, Some([Lang::En, Lang::Ko].map(|lang| wrong(lang, &why).text()))),
+            Err(why) => (None, Some(super::in_both_languages(&why))),
         };
         Ok(Work { inquiry, refused })
     }

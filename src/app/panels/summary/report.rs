@@ -88,7 +88,7 @@ pub(super) fn view(ui: &Ui, view: &ReportView) -> Html {
 
 fn line(ui: &Ui, promised: &Promised) -> Html {
     let Promised { promise, proof, is_kept, worst } = promised;
-    let (sign, word) = if *is_kept { ("check", Word::Kept) } else { ("x", Word::Broken) };
+    let (sign, word) = if *is_kept { ("check", Word::Holds) } else { ("x", Word::Broken) };
     html! {
         <li class={if *is_kept { "is-kept" } else { "is-broken" }} data-kept={is_kept.to_string()}>
             <span class="report-sign" role="img" aria-label={ui.say(word)}>{ icon(sign) }</span>

@@ -10,9 +10,10 @@ use crate::app::ui::{Ui, clock_at, set_if_changed};
 use kafka_playground::lab::player::{Player, REAL_TIME, Rate};
 use kafka_playground::lab::what_if::{Failure, Row, Table};
 use kafka_playground::scene::view::{BrokerState, ClusterView};
-use kafka_playground::search::traffic::has_something_to_lose;
+use kafka_playground::search::traffic::{has_something_to_lose, has_stream, streams};
 use kafka_playground::text::{self, Lang, Rich};
 use kafka_playground::world::ClientNode;
+use kafka_playground::world::command::Command;
 use std::rc::Rc;
 use view::WhatIfView;
 use yew::{Html, html};
@@ -21,11 +22,15 @@ use yew::{Html, html};
 const STEPS: usize = 500;
 /// How fast time runs after a failure.
 const OUTAGE_SPEED: Rate = 10 * REAL_TIME;
+/// How many records a second the table assumes if no producer sends a stream: without traffic, no wait can be measured.
+const ASSUMED_RATE: u32 = 5;
 
 #[derive(Default)]
 pub(crate) struct WhatIfState {
     failure: Failure,
     table: Option<Table>,
+    /// The commands that start the traffic that the table assumes.
+    assumed: Vec<Command>,
     /// The rows of the table before, shown until they are counted again.
     counted: Vec<Row>,
     standing: ReplicaHealth,
@@ -61,7 +66,7 @@ impl WhatIfState {
         run.session.borrow_mut().branch_at(table.at());
         let first = run.session.borrow().player.lab.commands().len();
         run.outage = Some(first);
-        for command in &table.commands(row) {
+        for command in self.assumed.iter().chain(&table.commands(row)) {
             _ = run.give(command);
         }
         run.session.borrow_mut().player.lab.was_one_act(first);
@@ -88,7 +93,12 @@ impl WhatIfState {
         if self.table.as_ref().is_some_and(|table| !player.playing && table.at() != world.now) {
             self.moved();
         }
-        let table = self.table.get_or_insert_with(|| Table::new(Rc::new(world.clone()), self.failure));
+        let table = self.table.get_or_insert_with(|| {
+            self.assumed = if has_stream(world) { Vec::new() } else { streams(world, ASSUMED_RATE) };
+            let mut base = world.clone();
+            self.assumed.retain(|stream| base.apply(stream).is_ok());
+            Table::new(Rc::new(base), self.failure)
+        });
         let shown = if self.has_pairs { table.rows.len() } else { table.rows.iter().take_while(|row| !row.is_pair()).count() };
         let wanted = || self.selected.into_iter().chain(0..shown);
         work(|| table.advance(wanted(), STEPS))
@@ -129,9 +139,8 @@ impl WhatIfState {
             Some(_) => text::list(&row.brokers),
             None => row.brokers.iter().map(rack_of).collect(),
         };
-        let world = player.lab.world();
-        let producers: Vec<_> = world.producers().filter(|(node, _)| world.is_up(**node)).map(|(_, producer)| producer).collect();
-        let silent = producers.first().filter(|_| producers.iter().all(|producer| producer.rate.is_none()));
+        let senders =
+            self.assumed.iter().filter_map(|stream| if let Command::Rate { producer, .. } = stream { Some(producer) } else { None });
         let view = WhatIfView {
             at: clock_at(table.at()).into(),
             failure: self.failure,
@@ -139,7 +148,7 @@ impl WhatIfState {
             rows,
             selected: self.selected,
             has_pairs: self.has_pairs,
-            silent: silent.map(|producer| producer.name.clone()).zip(cluster.topics.first().map(|topic| topic.name.clone())),
+            assumed: (!self.assumed.is_empty()).then(|| text::assumed_traffic(lang, &text::list(senders), ASSUMED_RATE)),
             is_empty: !has_something_to_lose(player.lab.world()),
             has_outside: player.lab.world().clients.values().any(|client| matches!(client, ClientNode::Outside(_))),
             is_counting: table.rows.iter().any(|row| row.outcome.is_none() && !row.is_pair()),

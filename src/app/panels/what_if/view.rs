@@ -5,13 +5,9 @@ use crate::app::panels::summary::clients;
 use crate::app::ui::{Ui, ViewProps, aria, icon, rich};
 use kafka_playground::lab::what_if::{Failure, FailureMode, Outcome, Row};
 use kafka_playground::sim::{Micros, SECOND};
-use kafka_playground::text::{
-    NOTICED, Word, do_failure, failure_lasts, measured_for, rows_counted, sends_nothing, span, what_if_at, who_fails,
-};
+use kafka_playground::text::{NOTICED, Rich, Word, do_failure, failure_lasts, measured_for, rows_counted, span, what_if_at, who_fails};
 use kafka_playground::world::account::{Tally, Wait};
-use kafka_playground::world::command::{Command, Rate, Send};
 use std::ops::Range;
-use std::rc::Rc;
 use yew::prelude::*;
 
 /// How long failures can last.
@@ -31,8 +27,8 @@ pub(crate) struct WhatIfView {
     pub(crate) selected: Option<usize>,
     /// Whether pairs are shown, and counted.
     pub(crate) has_pairs: bool,
-    /// The first producer and topic, if no producer sends anything.
-    pub(crate) silent: Option<(Rc<str>, Rc<str>)>,
+    /// The sentence about the traffic that is assumed, if the run has none.
+    pub(crate) assumed: Option<Rich>,
     /// Whether stock clients have connected: they don't go on in forks.
     pub(crate) has_outside: bool,
     /// Nobody writes, and nothing was written.
@@ -65,8 +61,8 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
                 <span>{ ui.say(Word::HowLong) }</span>
                 { for LASTS.into_iter().map(lasts) }
             </div>
-            if let Some((producer, topic)) = &view.silent {
-                { silent(ui, producer, topic) }
+            if let Some(assumed) = &view.assumed {
+                <p class="dim">{ rich(assumed) }</p>
             }
             if view.has_outside {
                 <p class="note">{ ui.say(Word::WhatIfOutside) }</p>
@@ -94,18 +90,6 @@ pub(crate) fn WhatIf(ViewProps { ui, view }: &ViewProps<WhatIfView>) -> Html {
             }
             <p class="dim">{ ui.say(Word::WhatIfHint) }</p>
         </section>
-    }
-}
-
-/// Without traffic there is nothing to measure: offers some.
-fn silent(ui: &Ui, producer: &Rc<str>, topic: &Rc<str>) -> Html {
-    let send = Send { topic: topic.clone(), partition: None, key: None, value: Some("v".into()), count: None };
-    let rate = Command::Rate { producer: producer.clone(), rate: Rate { count: 5, per: SECOND }, send };
-    html! {
-        <p class="note">
-            { rich(&sends_nothing(ui.lang, producer)) }{ " " }
-            <button type="button" onclick={ui.act(Act::Do(rate))}>{ ui.say(Word::LetItSend) }</button>
-        </p>
     }
 }
 

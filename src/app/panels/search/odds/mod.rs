@@ -18,7 +18,7 @@ use kafka_playground::search::counting::Count;
 use kafka_playground::search::inquiry::{News, Task, Wish};
 use kafka_playground::search::odds::{Event, Outcome, Plan};
 use kafka_playground::search::schedule::Found;
-use kafka_playground::search::traffic::senders;
+use kafka_playground::search::traffic::{has_stream, senders};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{chart, decided_here, decided_now, result, run_name};
@@ -122,7 +122,8 @@ impl OddsState {
         self.worker.iter().for_each(|worker| worker.tell(&wish));
     }
 
-    fn begin(&mut self, screen: &Screen) {
+    fn begin(&mut self, screen: &mut Screen) {
+        screen.pause_for_panel();
         let lab = &screen.run.session.borrow().player.lab;
         let task = Task::Odds { scenario: lab.scenario_so_far(), plan: self.plan.clone(), runs: RUNS };
         self.worker = Worker::start(&task, screen.ui.on.reform(|news: Option<News>| Act::Odds(Odds::News(news.map(Rc::new)))));
@@ -176,7 +177,12 @@ impl OddsState {
             let world = world.player.lab.world();
             let racks: BTreeSet<&str> = world.brokers.values().filter_map(|broker| broker.rack.as_deref()).collect();
             let racks = racks.into_iter().map(|rack| Event::RackOutage(rack.to_owned()));
+            let has_stream = has_stream(world);
+            if self.begun.is_none() && !has_stream {
+                self.plan.rate.get_or_insert(RATE);
+            }
             OddsView {
+                has_stream,
                 plan: self.plan.clone(),
                 events: [Event::RollingRestart].into_iter().chain(racks).collect(),
                 senders: names(world),
@@ -280,11 +286,12 @@ impl FoundRun {
     }
 }
 
-/// How many of the runs had lost a record by when, as far as the run on the screen goes.
+/// The producers that send in the runs.
 fn names(world: &World) -> Rc<str> {
     senders(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
 }
 
+/// How many of the runs had lost a record by when, as far as the run on the screen goes.
 fn over_time(lang: Lang, count: &Count, axis: &Axis, [now, end]: [Micros; 2], mark: Option<(Micros, String)>) -> ChartView {
     let mut points: Vec<(X, i64)> = Vec::new();
     for (lost, at) in (1..).zip(count.lost_at.iter().take_while(|at| **at + EPOCH <= end)) {

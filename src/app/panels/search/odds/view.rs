@@ -7,7 +7,7 @@ use kafka_playground::search::counting::Count;
 use kafka_playground::search::odds::{Event, Plan};
 use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::Word;
-use kafka_playground::text::odds::{came, counted, decided, event, result, sends};
+use kafka_playground::text::odds::{came, conditions, decided, event, margin, progress, result, sends};
 use kafka_playground::text::search::{left, number};
 use std::rc::Rc;
 use web_sys::HtmlFormElement;
@@ -21,7 +21,8 @@ pub(super) struct OddsView {
     pub(super) plan: Plan,
     /// What can be done in every run.
     pub(super) events: Vec<Event>,
-    /// The first producer.
+    /// Whether the run has traffic of its own.
+    pub(super) has_stream: bool,
     /// Who writes meanwhile; empty if nobody does.
     pub(super) senders: Rc<str>,
     pub(super) refused: Option<AttrValue>,
@@ -30,7 +31,7 @@ pub(super) struct OddsView {
 
 impl Default for OddsView {
     fn default() -> OddsView {
-        OddsView { plan: Plan::RESTART, events: Vec::new(), senders: Rc::default(), refused: None, answer: None }
+        OddsView { plan: Plan::RESTART, events: Vec::new(), has_stream: false, senders: Rc::default(), refused: None, answer: None }
     }
 }
 
@@ -67,12 +68,12 @@ pub(super) fn Panel(ViewProps { ui, view }: &ViewProps<OddsView>) -> Html {
 }
 
 fn ask(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
-    let OddsView { plan, events, senders, refused, .. } = view;
+    let OddsView { plan, events, has_stream, senders, refused, .. } = view;
     let oninput = {
         let (form, events) = (form.clone(), events.clone());
         ui.act_of(move |_: InputEvent| {
             let fields = Fields::of(form.cast::<HtmlFormElement>()?)?;
-            let event = events.get(fields.number("event")? as usize)?.clone();
+            let event = events.get(fields.number("event").unwrap_or(0) as usize)?.clone();
             Some(Act::Odds(Odds::Choose(Plan { event, rate: fields.number("rate").map(|rate| rate as u32) })))
         })
     };
@@ -85,12 +86,16 @@ fn ask(ui: &Ui, view: &OddsView, form: &NodeRef) -> Html {
     };
     html! {
         <form ref={form} class="search-ask" {oninput} onsubmit={ui.submit(|_| Some(Act::Odds(Odds::Begin)))}>
+            if events.len() > 1 {
+                <fieldset><legend>{ ui.say(Word::WhatIsDone) }</legend>{ for events.iter().enumerate().map(done) }</fieldset>
+            } else {
+                <h3>{ event(ui.lang, &plan.event) }</h3>
+            }
             <p>{ ui.say(Word::HowLikelyLead) }</p>
-            <fieldset><legend>{ ui.say(Word::WhatIsDone) }</legend>{ for events.iter().enumerate().map(done) }</fieldset>
             if !senders.is_empty() {
                 <fieldset>
                     <legend>{ ui.say(Word::SentMeanwhile) }{ " " }<span class="kicker">{ &**senders }</span></legend>
-                    { for RATES.iter().map(sent) }
+                    { for RATES.iter().filter(|rate| rate.is_some() || *has_stream).map(sent) }
                 </fieldset>
             } else {
                 <p class="bad">{ ui.say(Word::NothingToLose) }</p>
@@ -111,7 +116,17 @@ fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
     let can_open = !answer.has_broken_off && runs > 0;
     html! {
         <>
-            <p>{ rich(&counted(ui.lang, plan, &answer.senders, &answer.at, [runs, super::RUNS])) }</p>
+            <p>{ rich(&conditions(ui.lang, plan, &answer.senders, &answer.at)) }</p>
+            { for answer.counts.iter().enumerate().map(|(of, count)| bars(ui, of, count, can_open)) }
+            if can_open {
+                <p class="dim">{ ui.say(Word::ClickBar) }{ " " }{ ui.say(Word::OddsDependOn) }</p>
+            }
+            if runs < super::RUNS {
+                <label class="odds-progress num">
+                    { progress(ui.lang, [runs, super::RUNS]) }
+                    <progress value={runs.to_string()} max={super::RUNS.to_string()} />
+                </label>
+            }
             <div class="search-buttons">
                 if answer.goes_on {
                     { button(Word::StopSearch, Odds::Stop) }
@@ -125,10 +140,6 @@ fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
             if answer.goes_on {
                 <p class="dim">{ answer.left.map(|time| format!("{}. ", left(ui.lang, time))) }{ ui.say(Word::CountingGoesOn) }</p>
             }
-            { for answer.counts.iter().enumerate().map(|(of, count)| bars(ui, of, count, can_open, answer.goes_on)) }
-            if can_open {
-                <p class="dim">{ ui.say(Word::ClickBar) }</p>
-            }
             if answer.has_broken_off {
                 <p class="bad" role="alert">{ ui.say(Word::CountingBrokeOff) }</p>
             }
@@ -138,10 +149,10 @@ fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
 }
 
 /// What came of the runs with one setting.
-fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool, goes_on: bool) -> Html {
+fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool) -> Html {
     let lost = count.lost_at.len();
     let bar = |loses: bool, runs: usize| {
-        let width = format!("{}%", runs as f64 * 100.0 / super::RUNS as f64);
+        let width = format!("{}%", runs as f64 * 100.0 / count.runs.max(1) as f64);
         let inner = html! {
             <>
                 <b class="num">{ number(runs as u64) }</b>
@@ -161,14 +172,12 @@ fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool, goes_on: bool) -> Htm
     };
     html! {
         <div class="odds-setting" role="group" aria-label={count.setting.clone()}>
-            if !count.setting.is_empty() {
-                <h3 class="mono">{ &count.setting }</h3>
+            <h3><code>{ &count.setting }</code>{ " " }<span class="kicker">{ ui.say(if of == 0 { Word::PresentSetting } else { Word::OtherSetting }) }</span></h3>
+            if count.runs > 0 {
+                <p><b>{ result(ui.lang, [lost, count.runs]) }</b><br /><span class="dim num">{ margin(ui.lang, [lost, count.runs]) }</span></p>
             }
             { bar(true, lost) }
             { bar(false, count.runs - lost) }
-            if lost == 0 && count.runs > 0 && !goes_on {
-                <p>{ result(ui.lang, [0, count.runs]) }{ "." }</p>
-            }
         </div>
     }
 }
