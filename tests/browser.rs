@@ -566,6 +566,7 @@ fn fits_every_width() -> Outcome {
 fn flights_are_messages() -> Outcome {
     // Why: the page must draw exactly the messages that the simulation has in flight.
     let (browser, _site) = open_paused()?;
+    keep_sending(&browser)?;
     browser.js("playground.apply('send p1 orders key=apple value=1')")?;
     let mut seen = 0;
     for step in 0..120 {

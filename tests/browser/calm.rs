@@ -42,7 +42,7 @@ fn little_is_in_view_at_first() -> Outcome {
             println!("{language} {size:?}: {controls} controls, {words} words");
             ensure(controls <= MAX_CONTROLS && words <= MAX_WORDS, || format!("{language} {size:?}: {seen}"))?;
             ensure(needed.iter().all(|word| text.contains(word)), || format!("{language} {size:?} lacks one of {needed:?}: {text}"))?;
-            ensure(["hw", "isr", "murmur2", "9092"].iter().all(|word| !text.split(' ').any(|seen| seen == *word)), || text.clone())?;
+            ensure(["hw", "leo", "murmur2", "metadata"].iter().all(|word| !text.split(' ').any(|seen| seen == *word)), || text.clone())?;
             // Nothing covers the caption or Play, and neither needs scrolling.
             let is_free = "return [caption(), one('button', 'Play') ?? one('button', '재생')].every((element) => {
                 const { x, width, top, bottom } = element.getBoundingClientRect();

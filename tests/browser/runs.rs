@@ -161,7 +161,7 @@ fn a_run_that_broke_the_program_waits_in_the_list() -> Outcome {
     browser.wait_for(STANDS)?;
     ensure(state(&browser)?["brokers"]["2"]["running"] == json!(true), || "the run that broke the program is open again".into())?;
     browser
-        .wait_for("return section('Runs')?.textContent.includes('The last run stopped the program') && all('listitem', '', section('Runs')).length === 2")?;
+        .wait_for("return section('Runs')?.textContent.includes('The last run crashed the program') && all('listitem', '', section('Runs')).length === 2")?;
     Ok(())
 }
 

@@ -67,6 +67,8 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
 
 /// Sends a record, and clicks in the middle of the line to its leader until its request comes by.
 fn take_in_hand(browser: &Browser) -> Outcome {
+    // A click that misses selects the link. The rail is open already, so that this doesn't move the scene.
+    unfold(browser, "Events")?;
     pass(browser, 1)?;
     browser.js("one('button', 'Send').click()")?;
     let in_flight = "playground.state().messages.find((message) => message.api === 'Produce' && !message.response)";

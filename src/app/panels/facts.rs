@@ -76,7 +76,10 @@ impl FactsState {
         }
         screen.status.1 += passed;
         // A question that stands still has said more.
-        let is_due = passed > 0 && screen.status.1 >= SAY_EVERY && (player.playing || !screen.run.timeline.is_story);
+        let is_story = screen.run.timeline.is_story;
+        // What set the scene up is no news.
+        let is_untouched = player.lab.acts(player.opening()).next().is_none();
+        let is_due = passed > 0 && screen.status.1 >= SAY_EVERY && (player.playing || !is_story && !is_untouched);
         drop(session);
         if let Some(said) = self.rows.last().filter(|_| is_due).map(|row| format!("{} {}", row.who, row.said.text()))
             && *said != *screen.status.0

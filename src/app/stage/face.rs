@@ -13,6 +13,9 @@ use kafka_playground::scene::view::{BrokerState, BrokerView};
 use kafka_playground::text::{Word, broker_state, leads, led, partition_numbers, power_name, so_many_of, still_leader};
 use yew::prelude::*;
 
+/// How much of its session a healthy broker uses up between two heartbeats by default, in fortieths.
+const USUAL_SILENCE: u8 = 10;
+
 impl Rack<'_> {
     pub(super) fn face(&self, row: usize, at: Rect, broker: &BrokerView) -> Html {
         let Rack { ui, layout, .. } = self;
@@ -172,8 +175,10 @@ impl Rack<'_> {
                 }
                 <text {class} x={x.clone()} y={n(last)}>{ words }</text>
                 if let Some(passed) = broker.session.filter(|passed| *passed > 0) {
-                    <rect class="session" x={x.clone()} y={n(last + 6.0)} width="48" height="4" rx="2" />
-                    <rect class="session-passed" x={x.clone()} y={n(last + 6.0)} width={n(f64::from(passed) * 1.2)} height="4" rx="2" />
+                    <g class={(passed <= USUAL_SILENCE && broker.state == BrokerState::Alive).then_some("detail")}>
+                        <rect class="session" x={x.clone()} y={n(last + 6.0)} width="48" height="4" rx="2" />
+                        <rect class="session-passed" x={x.clone()} y={n(last + 6.0)} width={n(f64::from(passed) * 1.2)} height="4" rx="2" />
+                    </g>
                 }
                 if broker.rack.is_some() {
                     <text class="text-11 dim" {x} y={n(last + 24.0)}>{ self.rack(broker, anatomy.power.x - anatomy.text_x - 3.0) }</text>

@@ -52,7 +52,7 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
                     }
                     <tspan class="mono strong">{ fitted(&topic.name, Face::Mono, SIZE, room) }</tspan>
                     if has_shape {
-                        <tspan class="dim detail">{ shape }</tspan>
+                        <tspan class="dim">{ shape }</tspan>
                     }
                     if has_min_isr {
                         <tspan class="dim mono detail">{ min_isr }</tspan>

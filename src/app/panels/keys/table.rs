@@ -107,7 +107,9 @@ fn head(ui: &Ui, view: &KeysView, at: &Columns, height: f64) -> Html {
                     <text class="text-12 mono strong" x={n(at.middle(partition))} y="18" text-anchor="middle">{ name(partition) }</text>
                 }
                 { bar(partition, 0, records[0]) }
-                { bar(partition, 1, records[1]) }
+                if view.clients[0] != view.clients[1] {
+                    { bar(partition, 1, records[1]) }
+                }
             }
             <text class="text-11 dim" x="0" y="18">{ ui.say(Word::RecordsAPartition) }</text>
             <text class="text-10 dim" x={n(at.left - 6.0)} y={n(HEAD - 16.0)} text-anchor="end">
@@ -143,10 +145,10 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
                 <path class="keys-differ" d={format!("M{} {}H{}", n(one), n(middle), n(other))} />
             }
             <rect class="keys-first" x={n(one - 5.0)} y={n(middle - 5.0)} width="10" height="10" rx="1.5" />
-            if places[0] == places[1] {
-                <circle class="keys-second is-same" cx={n(other)} cy={n(middle)} r="9" />
-            } else {
+            if places[0] != places[1] {
                 <circle class="keys-second" cx={n(other)} cy={n(middle)} r="5.5" />
+            } else if view.clients[0] != view.clients[1] {
+                <circle class="keys-second is-same" cx={n(other)} cy={n(middle)} r="9" />
             }
             <g
                 role="button"

@@ -180,6 +180,7 @@ pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     };
     let (headline, why) = say::verdict(ui.lang, places[0] == places[1]);
     let topic = view.topic.as_deref().unwrap_or_default();
+    let count = if view.clients[0] == view.clients[1] { 1 } else { 2 };
     let hashes = view.clients.map(|client| CLIENTS[client].hash());
     html! {
         <section class="panel selection">
@@ -187,9 +188,11 @@ pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
                 <h2><span class="kicker">{ ui.say(Word::Key) }</span><span class="mono">{ &*row.key }</span></h2>
                 { ui.icon_button("x", Word::Close, Act::Keys(KeysAct::Select(None))) }
             </header>
-            <div class={if places[0] == places[1] { "verdict is-good" } else { "verdict" }}><b>{ headline }</b><p>{ why }</p></div>
+            if count > 1 {
+                <div class={if places[0] == places[1] { "verdict is-good" } else { "verdict" }}><b>{ headline }</b><p>{ why }</p></div>
+            }
             <ol class="keys-hashes">
-                for (which, hash) in hashes.into_iter().enumerate() {
+                for (which, hash) in hashes.into_iter().enumerate().take(count) {
                     <li>
                         { mark(which) }
                         <b>{ say::client(&CLIENTS[view.clients[which]]) }</b>
