@@ -37,6 +37,8 @@ mod shell_scripts;
 mod space_time;
 mod storage;
 mod stored;
+mod story;
+mod story_captions;
 mod text;
 mod tidy;
 mod transactions;

@@ -5,7 +5,7 @@ const CACHE = OURS + "VERSION";
 const FILES = [/* files */];
 
 self.addEventListener("install", (event) => {
-  event.waitUntil(caches.open(CACHE).then((cache) => cache.addAll(["./", ...FILES])).then(() => self.skipWaiting()));
+  event.waitUntil(caches.open(CACHE).then((cache) => cache.addAll(FILES)).then(() => self.skipWaiting()));
 });
 
 self.addEventListener("activate", (event) => {
@@ -20,10 +20,13 @@ self.addEventListener("fetch", (event) => {
   // The page itself comes from the network where there is one, so that a new version is seen. Every other file has a name of its own for each version.
   event.respondWith(
     request.mode === "navigate"
-      ? fetch(request).catch(() => caches.match(request, { ignoreSearch: true }))
+      ? fetch(request).catch(() => caches.match(pageOf(request)))
       : caches.match(request).then((kept) => kept ?? fetch(request)),
   );
 });
+
+// The file that an address opens.
+const pageOf = ({ url }) => new URL(url).pathname.replace(/\/$/, "/index.html");
 
 // What is fetched when somebody asks for it keeps its name when it changes, so the network comes first. What was opened once opens without it too.
 async function onDemand(request) {

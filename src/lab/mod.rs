@@ -101,6 +101,11 @@ impl Default for Lab {
 
 impl Lab {
     pub fn new() -> Lab {
+        Lab::of(World::new())
+    }
+
+    /// Records a world that has not had a command yet.
+    pub fn of(world: World) -> Lab {
         let run = Run {
             commands: Vec::new(),
             opening: 0,
@@ -113,7 +118,7 @@ impl Lab {
             end_step: 0,
             end_at: EPOCH,
         };
-        Lab { at: Replay::default(), run, followed: None }
+        Lab { at: Replay { world, applied: 0 }, run, followed: None }
     }
 
     // ---- getters
@@ -317,7 +322,7 @@ impl Lab {
     }
 
     /// The instant of the next command or step.
-    fn next_at(&self) -> Option<Micros> {
+    pub fn next_at(&self) -> Option<Micros> {
         if self.is_at_followed_end() {
             return None;
         }
@@ -415,7 +420,8 @@ impl Lab {
 
     /// The last snapshot that fits, or the beginning.
     fn nearest(&self, fits: impl Fn(&Replay) -> bool) -> Replay {
-        self.run.snapshots.iter().rfind(|s| fits(s)).map(|snapshot| (**snapshot).clone()).unwrap_or_default()
+        let beginning = || Replay { world: self.at.world.blank(), applied: 0 };
+        self.run.snapshots.iter().rfind(|s| fits(s)).map_or_else(beginning, |snapshot| (**snapshot).clone())
     }
 }
 

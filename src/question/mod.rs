@@ -6,7 +6,7 @@
 mod draft;
 pub mod index;
 mod run;
-mod scenario;
+pub(crate) mod scenario;
 mod texts;
 mod thing;
 mod words;

@@ -245,13 +245,13 @@ impl<'a> Played<'a> {
 
 impl Goal {
     /// What its command answers, without leaving a trace in the world.
-    fn answer(&self, world: &World) -> Result<Vec<String>, Refusal> {
+    pub(crate) fn answer(&self, world: &World) -> Result<Vec<String>, Refusal> {
         let mut world = world.clone();
         let id = world.apply(&self.command)?;
         Ok(world.take_answer(id).unwrap_or_default())
     }
 
-    fn holds(&self, world: &World) -> bool {
+    pub(crate) fn holds(&self, world: &World) -> bool {
         self.answer(world).is_ok_and(|answer| answer_matches(&self.answer, &answer))
     }
 }

@@ -40,7 +40,7 @@ impl Axis {
 }
 
 /// The axes of a scenario, the longest first.
-pub(super) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
+pub(crate) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
     let mut axes: Vec<Axis> = Vec::new();
     replace(text, |inside| {
         if axes.iter().all(|axis| axis.text != inside) {
@@ -53,7 +53,7 @@ pub(super) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
 }
 
 /// A scenario with chosen values in place of every `{…}`.
-pub(super) fn with(text: &str, axes: &[Axis], choice: Choice) -> String {
+pub(crate) fn with(text: &str, axes: &[Axis], choice: Choice) -> String {
     let chosen = |inside: &str| {
         let (axis, index) = axes.iter().zip(choice).find(|(axis, _)| axis.text == inside)?;
         axis.values.get(index).cloned()
@@ -79,16 +79,16 @@ fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) ->
 
 /// Decides for an option if a command has this answer.
 #[derive(Clone, Debug)]
-pub(super) struct Goal {
+pub(crate) struct Goal {
     /// An index of [`Scenario::options`].
-    pub(super) option: usize,
-    pub(super) command: Command,
-    pub(super) answer: Vec<String>,
+    pub(crate) option: usize,
+    pub(crate) command: Command,
+    pub(crate) answer: Vec<String>,
 }
 
 /// What only questions know.
 #[derive(Clone, Debug)]
-pub(super) enum Mark {
+pub(crate) enum Mark {
     /// The caption from here on.
     Say(String),
     /// The thing pointed at from here on.
@@ -100,17 +100,27 @@ pub(super) enum Mark {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Scenario {
-    pub(super) script: Script,
+pub(crate) struct Scenario {
+    pub(crate) script: Script,
     /// With their lines, in order.
-    pub(super) marks: Vec<(usize, Mark)>,
-    pub(super) options: Vec<String>,
+    pub(crate) marks: Vec<(usize, Mark)>,
+    pub(crate) options: Vec<String>,
     /// The line of `ask`.
-    pub(super) ask_line: usize,
+    pub(crate) ask_line: usize,
 }
 
 impl Scenario {
+    /// Parses the scenario of a question, which has to ask something.
     pub(super) fn parse(text: &str) -> Result<Scenario, QuestionError> {
+        let scenario = Scenario::parse_part(text)?;
+        if scenario.ask_line == 0 || scenario.script.steps.last().is_none_or(|last| last.line_no <= scenario.ask_line) {
+            return Err(wrong(scenario.ask_line.max(1), "found no `ask` with a command below it, expected one, such as `wait 10s`"));
+        }
+        Ok(scenario)
+    }
+
+    /// Parses commands and marks, with or without an `ask`.
+    pub(crate) fn parse_part(text: &str) -> Result<Scenario, QuestionError> {
         let (mut marks, mut options, mut ask_line) = (Vec::new(), Vec::new(), 0);
         // Where a mark stood, a line stays blank, so that errors in commands name the right line.
         let mut commands = String::new();
@@ -165,9 +175,6 @@ impl Scenario {
             commands.push('\n');
         }
         let script = Script::parse(&commands).map_err(|(line, error)| wrong(line, error.to_string()))?;
-        if ask_line == 0 || script.steps.last().is_none_or(|last| last.line_no <= ask_line) {
-            return Err(wrong(ask_line.max(1), "found no `ask` with a command below it, expected one, such as `wait 10s`"));
-        }
         let has_goal = |option: usize| marks.iter().any(|(_, mark)| matches!(mark, Mark::Goal(goal) if goal.option == option));
         if let Some(option) = (0..options.len()).find(|option| !has_goal(*option)) {
             return Err(wrong(ask_line, format!("found no goal for `{0}`, expected `goal {0} …` further down", options[option])));

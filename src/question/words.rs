@@ -19,7 +19,8 @@ pub struct Words {
 }
 
 impl Words {
-    pub(super) fn parse(file: &'static str, text: &str) -> Result<Words, QuestionError> {
+    /// Parses lines of `key: text`. An error names `file` and the line.
+    pub fn parse(file: &'static str, text: &str) -> Result<Words, QuestionError> {
         let mut texts = SortedMap::new();
         for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty() && !text.starts_with('#')) {
             let wrong = |why: String| QuestionError { file, line, why };
@@ -39,6 +40,11 @@ impl Words {
 
     pub fn get(&self, key: &str) -> Option<Rich> {
         self.texts.get(key).map(|(_, text)| text.clone())
+    }
+
+    /// Every key, with its line and its text.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, usize, &Rich)> {
+        self.texts.iter().map(|(key, (line, text))| (key.as_str(), *line, text))
     }
 
     /// Whether every text is there that a scenario needs, none that nobody would see, and none too long for its place.

@@ -24,6 +24,7 @@ mod say;
 pub mod search;
 pub mod space_time;
 mod state;
+pub mod story;
 mod terms;
 mod time;
 pub mod twin;

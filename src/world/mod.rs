@@ -33,10 +33,11 @@ use fate::{Answer, RecordLedger, Sent};
 use later::{Due, Later};
 use std::ops::Deref;
 use std::rc::Rc;
+use store::Unreadable;
 use trace::Entry;
 
 /// A cluster with its observers. They hear each fact before the next node acts, and change nothing in the cluster: commands do.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct World {
     pub cluster: Cluster,
     /// What became of every record.
@@ -47,6 +48,15 @@ pub struct World {
     later: Later,
     /// Facts not drained yet, oldest first.
     pub facts: Vec<Entry>,
+    /// Reads the text of the command `world`. It is a pointer so that the linker can drop the readers of all state, a tenth of the code, from a
+    /// program that only uses [`World::without_loader`].
+    load: fn(&str) -> Result<World, Unreadable>,
+}
+
+impl Default for World {
+    fn default() -> World {
+        World::with_loader(World::stored)
+    }
 }
 
 impl Deref for World {
@@ -61,6 +71,21 @@ impl World {
     /// A world before its first command.
     pub fn new() -> World {
         World::default()
+    }
+
+    /// The same, but it refuses the command `world`.
+    pub fn without_loader() -> World {
+        World::with_loader(|_| Err(Unreadable::Version))
+    }
+
+    /// This world before its first command.
+    pub fn blank(&self) -> World {
+        World::with_loader(self.load)
+    }
+
+    fn with_loader(load: fn(&str) -> Result<World, Unreadable>) -> World {
+        let (cluster, ledger, answers, later, facts) = Default::default();
+        World { cluster, ledger, answers, later, facts, load }
     }
 
     /// Applies a command, or refuses it and stays as it is. An answer may take simulated time: poll [`World::take_answer`].
@@ -82,7 +107,7 @@ impl World {
     /// Applies a command that may be refused half done.
     fn accept(&mut self, command: &Command) -> Result<CommandId, Refusal> {
         if let Command::World(text) = command {
-            *self = World::stored(text).map_err(Refusal::World)?;
+            *self = (self.load)(text).map_err(Refusal::World)?;
             // The commands after it have the numbers that they had.
             return Ok(CommandId(0));
         }
@@ -186,7 +211,7 @@ impl World {
 
     /// Tells the observers what happens meanwhile.
     fn observed<T>(&mut self, act: impl FnOnce(&mut Cluster, &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> T) -> T {
-        let World { cluster, ledger, answers, later, facts } = self;
+        let World { cluster, ledger, answers, later, facts, .. } = self;
         act(cluster, &mut |cluster, entries| {
             for entry in entries.iter() {
                 ledger.hear(cluster, entry);

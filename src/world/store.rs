@@ -43,7 +43,7 @@ pub enum Unreadable {
 impl World {
     /// Everything that the run depends on from here on, for [`pack`]. Most records of stock clients are left out.
     pub fn store(&self) -> Vec<u8> {
-        let World { mut cluster, ledger, answers, later, facts: _ } = self.clone();
+        let World { mut cluster, ledger, answers, later, .. } = self.clone();
         let chunks = SharedChunks::take_from(cluster.logs_mut());
         postcard::to_allocvec(&Stored { cluster, ledger, answers, later, chunks }).expect("all of the state can be stored")
     }
@@ -61,7 +61,7 @@ impl World {
         let bytes = decompress_to_vec_with_limit(deflated, MOST).map_err(|_| Unreadable::Damaged)?;
         let Stored { mut cluster, ledger, answers, later, chunks } = postcard::from_bytes(&bytes).map_err(|_| Unreadable::Damaged)?;
         chunks.put_into(cluster.logs_mut()).ok_or(Unreadable::Damaged)?;
-        Ok(World { cluster, ledger, answers, later, facts: Vec::new() })
+        Ok(World { cluster, ledger, answers, later, ..World::new() })
     }
 }
 

@@ -1,8 +1,10 @@
 //! From sources to a static site: the wasm target, the compiler, wasm-bindgen, and the files of the page.
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
-use std::io;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use wasm_bindgen_cli_support::Bindgen;
@@ -14,15 +16,18 @@ pub const SITE: &str = "site";
 /// The profile of the site for development and tests.
 pub const QUICK: &str = "quick";
 /// Files that the page never loads itself. Others link to them, so they keep their names.
-const EXTRAS: &[&str] = &["playground.js", "playground.d.ts", "picture.png", "differences.html", "differences.css"];
+const EXTRAS: &[&str] = &["playground.js", "playground.d.ts", "preview-en.png", "preview-ko.png", "differences.html", "differences.css"];
+/// What is in `www`, but not in the site: the sources of the stories, and the README's animation.
+const SOURCES: [&str; 2] = ["stories/", "first-screen.gif"];
 /// Folders whose files the page loads by their own names when somebody asks for them.
 const ON_DEMAND: [&str; 2] = ["questions/", "samples/"];
 /// Recorded logs of clusters that the page offers as samples.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
-/// How many compressed bytes a first visit may load. Whoever raises this decides that everybody waits longer. The goal is a million. Of the code, the
-/// page is a quarter, Kafka an eighth, storing and reading worlds a tenth, and sorting a sixteenth.
-const FIRST_VISIT: usize = 1_770_000;
+/// How many bytes, compressed with gzip as GitHub Pages sends them, the front page may load before its Send button works.
+const FRONT_PAGE_BYTES: usize = 1_200_000;
+/// The same for the lab: what it loaded before there was a front page.
+const LAB_BYTES: usize = 2_439_000;
 
 /// The repository's root.
 pub fn root() -> PathBuf {
@@ -61,23 +66,28 @@ pub fn quick_site() -> PathBuf {
     root().join("target/page")
 }
 
-/// Builds the site into a folder. Returns the files that a first visit loads.
-pub fn site(site: &Path, profile: &str) -> Result<Vec<String>, String> {
+/// Builds the site into a folder.
+pub fn site(site: &Path, profile: &str) -> Result<(), String> {
     ensure_target()?;
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--bin", "app", "--target", TARGET, "--profile", profile]);
+    cargo.args(["build", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", profile]);
     // Panic messages contain the paths of dependencies, which would publish the name of this machine's user.
     let home = std::env::var_os("CARGO_HOME").map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(".cargo")));
     if let Some(home) = home {
         cargo.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", format!("--remap-path-prefix={}=cargo", home.display()));
     }
-    run("compiling the page to WebAssembly (the first time takes a minute or two)", &mut cargo)?;
+    // Both builds leave cores idle at times, and they have folders of their own.
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| run("compiling the program that writes the stories", Command::new("cargo").args(["build", "--bin", "front"])));
+        let pages = run("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
+        pages.and(writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })?;
 
     // Somebody may be loading the old site, so it stays until the new one is complete.
     let new = site.with_extension("new");
     let _ = fs::remove_dir_all(&new);
     let sources = root().join("www");
-    for file in files_in(&sources)? {
+    for file in files_in(&sources)?.into_iter().filter(|file| !SOURCES.iter().any(|source| file.starts_with(source))) {
         let to = new.join(&file);
         at(&to, fs::create_dir_all(to.parent().unwrap_or(&new)))?;
         at(&to, fs::copy(sources.join(&file), &to))?;
@@ -88,17 +98,18 @@ pub fn site(site: &Path, profile: &str) -> Result<Vec<String>, String> {
         let log = root().join(format!("tests/kafka/incidents/{name}/__cluster_metadata-0/00000000000000000000.log"));
         at(&log, fs::copy(&log, samples.join(format!("{name}.log"))))?;
     }
-    let page = new.join("index.html");
-    at(&page, fs::copy(root().join("index.html"), &page))?;
-    let mut bindgen = Bindgen::new();
-    bindgen.input_path(target().join(TARGET).join(profile).join("app.wasm")).out_name("app").typescript(false);
-    bindgen.omit_default_module_path(false).remove_name_section(true).remove_producers_section(true);
-    bindgen.web(true).and_then(|b| b.generate(&new)).map_err(|e| format!("wasm-bindgen: {e:#}"))?;
+    for program in ["app", "front"] {
+        let mut bindgen = Bindgen::new();
+        bindgen.input_path(target().join(TARGET).join(profile).join(format!("{program}.wasm"))).out_name(program).typescript(false);
+        bindgen.omit_default_module_path(false).remove_name_section(true).remove_producers_section(true);
+        bindgen.web(true).and_then(|b| b.generate(&new)).map_err(|e| format!("wasm-bindgen: {e:#}"))?;
+    }
+    let writer = target().join(format!("debug/front{}", std::env::consts::EXE_SUFFIX));
+    run("checking and writing the stories", Command::new(writer).arg("www/stories").arg(&new))?;
     hash_names(&new)?;
-    let files = list_files(&new)?;
+    fill_service_worker(&new)?;
     let _ = fs::remove_dir_all(site);
-    at(site, fs::rename(&new, site))?;
-    Ok(files)
+    at(site, fs::rename(&new, site))
 }
 
 fn is_on_demand(file: &str) -> bool {
@@ -124,8 +135,9 @@ fn files_in(folder: &Path) -> Result<Vec<String>, String> {
 /// Builds the optimised site in `dist/`.
 pub fn dist() -> Result<(), String> {
     let dist = root().join("dist");
-    let files = site(&dist, SITE)?;
-    check_sizes(&dist, &files)
+    site(&dist, SITE)?;
+    let sizes = [("index.html", FRONT_PAGE_BYTES), ("ko/index.html", FRONT_PAGE_BYTES), ("lab.html", LAB_BYTES)];
+    sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
 
 /// Builds the command line as one file that has a site inside. Returns where it is.
@@ -142,17 +154,16 @@ pub fn program(site: &Path, profile: &str) -> Result<PathBuf, String> {
     Ok(program)
 }
 
-/// Tells the service worker which files to keep, and returns them.
-fn list_files(site: &Path) -> Result<Vec<String>, String> {
+/// Tells the service worker which files to keep.
+fn fill_service_worker(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
-    files.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file));
-    // lab.html refers to every other file, directly or through another, so its hash identifies the version.
-    let page = site.join("lab.html");
-    let version = hash(&at(&page, fs::read(&page))?);
+    files.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file) && !file.contains("figures/"));
+    // The pages refer to every other file, directly or through another, so their hash identifies the version.
+    let pages = files.iter().filter(|file| file.ends_with(".html")).map(|page| at(site, fs::read(site.join(page))));
+    let version = hash(&pages.collect::<Result<Vec<_>, _>>()?.concat());
     let worker = site.join("sw.js");
     let text = at(&worker, fs::read_to_string(&worker))?;
-    at(&worker, fs::write(&worker, text.replace("VERSION", &version).replace("[/* files */]", &format!("{files:?}"))))?;
-    Ok(files)
+    at(&worker, fs::write(&worker, text.replace("VERSION", &version).replace("[/* files */]", &format!("{files:?}"))))
 }
 
 fn hash(bytes: &[u8]) -> String {
@@ -182,7 +193,7 @@ fn hash_names(site: &Path) -> Result<(), String> {
         }
         let name = file.rsplit('/').next().unwrap_or(&file);
         if let Some((stem, extension)) =
-            name.rsplit_once('.').filter(|_| !EXTRAS.contains(&name) && !["index.html", "lab.html", "sw.js"].contains(&name))
+            name.rsplit_once('.').filter(|_| !EXTRAS.contains(&name) && !name.ends_with(".html") && name != "sw.js")
         {
             let new = format!("{stem}.{}.{extension}", hash(&content));
             at(&path, fs::rename(&path, path.with_file_name(&new)))?;
@@ -192,24 +203,24 @@ fn hash_names(site: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Prints the sizes of the files that a first visit loads, and fails if they are too large.
-fn check_sizes(site: &Path, files: &[String]) -> Result<(), String> {
-    let parameters = brotli::enc::BrotliEncoderParams::default();
-    let (mut raw, mut compressed) = (0, 0);
-    println!("{:>10} {:>10}  file", "raw", "brotli");
-    for file in files {
-        let path = site.join(file);
+/// Prints the sizes of a page and of all files that it refers to, directly or through another, and fails if they exceed `limit` with gzip.
+fn check_size(site: &Path, page: &str, limit: usize) -> Result<(), String> {
+    // Names with a hash are unique, so a file is referred to wherever its name stands.
+    let mut others = files_in(site)?;
+    others.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file) && !file.ends_with(".html") && file != "sw.js");
+    let (mut to_load, mut raw, mut compressed) = (vec![page.to_owned()], 0, 0);
+    println!("\n{:>10} {:>10}  file", "raw", "gzip");
+    while let Some(file) = to_load.pop() {
+        let path = site.join(&file);
         let content = at(&path, fs::read(&path))?;
-        let mut small = Vec::new();
-        at(&path, brotli::BrotliCompress(&mut content.as_slice(), &mut small, &parameters))?;
-        println!("{:>10} {:>10}  {file}", content.len(), small.len());
+        let text = str::from_utf8(&content).unwrap_or_default();
+        to_load.extend(others.extract_if(.., |other| text.contains(other.rsplit('/').next().unwrap_or(other))));
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+        let size = at(&path, encoder.write_all(&content).and_then(|()| encoder.finish()))?.len();
+        println!("{:>10} {size:>10}  {file}", content.len());
         raw += content.len();
-        compressed += small.len();
+        compressed += size;
     }
-    println!("{raw:>10} {compressed:>10}  a first visit");
-    if compressed <= FIRST_VISIT {
-        Ok(())
-    } else {
-        Err(format!("a first visit loads {compressed} compressed bytes, of at most {FIRST_VISIT}"))
-    }
+    println!("{raw:>10} {compressed:>10}  in all, of at most {limit}");
+    if compressed <= limit { Ok(()) } else { Err(format!("{page} loads {compressed} bytes with gzip, of at most {limit}")) }
 }

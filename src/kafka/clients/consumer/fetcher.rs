@@ -118,7 +118,8 @@ pub struct Received {
 }
 
 impl Received {
-    fn kept(&self) -> impl Iterator<Item = &ReadRecord> {
+    /// The records received since the last [`Received::take`], oldest first.
+    pub fn kept(&self) -> impl Iterator<Item = &ReadRecord> {
         self.sealed.iter().flat_map(|chunk| chunk.iter()).chain(&self.active).skip(self.skipped)
     }
 

@@ -136,6 +136,11 @@ impl Producer {
         record.producer == self.node.0 && record.number >= self.first_number
     }
 
+    /// The id that the next record will get.
+    pub fn next_record(&self) -> RecordId {
+        RecordId { producer: self.node.0, number: self.next_number }
+    }
+
     // ---- handlers
 
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
@@ -154,7 +159,7 @@ impl Producer {
         value: Option<Rc<str>>,
         out: &mut Effects,
     ) -> RecordId {
-        let id = RecordId { producer: self.node.0, number: self.next_number };
+        let id = self.next_record();
         self.next_number += 1;
         self.metadata.want(topic);
         self.waiting.push_back(Waiting { id, topic: topic.clone(), partition, key, value, sent_at: at });

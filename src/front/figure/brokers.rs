@@ -1,0 +1,259 @@
+//! Draws the cluster of a figure: partitions, brokers with their logs, cut links and the controller.
+
+use super::layout::{Layout, Rect};
+use super::shapes::{circle, cross, path, record, rect, text};
+use kafka_playground::scene::path::{Path, Point, n};
+use kafka_playground::scene::view::{BrokerState, BrokerView, CellView, PartitionView, ReplicaView};
+use kafka_playground::story::Detail;
+use kafka_playground::story::picture::Picture;
+use kafka_playground::text::story::{self, Label};
+use kafka_playground::text::{Lang, list};
+use yew::prelude::*;
+
+/// The seconds of a full ring in the controller's countdown: the default `broker.session.timeout.ms`.
+const RING_SECONDS: i64 = 9;
+
+pub(super) fn lanes(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+    let Some(topic) = picture.cluster.topics.first().filter(|_| layout.has_lanes()) else { return Html::default() };
+    let lane = |number: i32| {
+        let (area, is_lit) = (layout.lane(number), picture.lane == Some(number));
+        html! {
+            <g class={classes!("lane", is_lit.then_some("is-lit"))} data-lane={is_lit.then(|| number.to_string())}>
+                { rect("body", area, layout.fold(10.0, 7.0)) }
+                { text("centered", area.center().x, area.y + layout.fold(20.0, 12.0), layout.fold(15.0, 12.0), story::partition(lang, number)) }
+            </g>
+        }
+    };
+    let (left, right) = (layout.lane(0).x, layout.lane(layout.partitions as i32 - 1).right());
+    let (middle, gap) = ((left + right) / 2.0, 34.0 + 4.5 * topic.name.chars().count() as f64);
+    html! {
+        <g aria-hidden="true">
+            if !layout.is_narrow {
+                { text("pale centered", middle, 6.0, 15.0, named(Label::Topic.of(lang), &topic.name)) }
+                { path("bracket", format!("M{} 14v-8H{}m{} 0H{}v8", n(left), n(middle - gap), n(2.0 * gap), n(right))) }
+            }
+            { for (0..layout.partitions as i32).map(lane) }
+        </g>
+    }
+}
+
+/// A noun and a name in bold.
+pub(super) fn named(noun: &str, name: &str) -> Html {
+    html! { <>{ format!("{noun} ") }<tspan class="name">{ name }</tspan></> }
+}
+
+pub(super) fn broker_name(picture: &Picture, id: i32, lang: Lang) -> String {
+    if picture.cluster.brokers.len() == 1 { Label::Broker.of(lang).to_owned() } else { story::broker(lang, id) }
+}
+
+pub(super) fn broker(layout: &Layout, picture: &Picture, broker: &BrokerView, lang: Lang) -> Html {
+    let (row, wire, radius) = (layout.row(broker.id), layout.wire(broker.id), layout.fold(12.0, 10.0));
+    let is_off = broker.state == BrokerState::Down;
+    let name = broker_name(picture, broker.id, lang);
+    let state = match broker.state {
+        BrokerState::Down => Some(("state is-off", Label::Off)),
+        BrokerState::Starting => Some(("state", Label::Starting)),
+        _ => None,
+    };
+    let (name_x, name_y) = (row.x + layout.fold(28.0, 12.0), row.y + layout.fold(41.0, 16.0));
+    let state_text = state.map(|(class, label)| match (layout.is_narrow, layout.has_switches) {
+        (false, true) => text(class, name_x + 57.0, name_y + 36.0, 14.0, label.of(lang)),
+        (false, false) => text(class, name_x, name_y + 28.0, 15.0, label.of(lang)),
+        (true, has_switch) => {
+            html! { <g class="to-left">{ text(class, row.right() - if has_switch { 56.0 } else { 12.0 }, name_y, 13.0, label.of(lang)) }</g> }
+        }
+    });
+    let logs: Vec<_> = picture.cluster.partitions().filter_map(|partition| Some((partition, partition.log_on(broker.id)?))).collect();
+    let described = logs.iter().map(|(partition, log)| describe(layout, partition, log, role(layout, broker, partition), lang));
+    let heading = state.map_or(name.clone(), |(_, label)| format!("{name}, {}", label.of(lang)));
+    let description = std::iter::once(heading).chain(described).collect::<Vec<_>>().join(". ");
+    let lit = picture.lane.filter(|_| layout.has_lanes() && !is_off).map(|lane| {
+        let (lane, top) = (layout.lane(lane), layout.fold(row.y - 1.0, wire));
+        rect("lit", Rect::new(lane.x, top, lane.width, row.bottom() - top + layout.fold(1.0, -3.0)), 0.0)
+    });
+    html! {
+        <g class={classes!("broker", is_off.then_some("is-off"))} role="img" aria-label={description}>
+            { rect("card", row, radius) }
+            if is_off {
+                { rect("hatched", row, radius) }
+            } else {
+                { for lit }
+                { path("wire", format!("M{} {}h{}", n(row.x), n(wire), n(row.width))) }
+            }
+            { circle("port", Point::new(row.x, wire), 3.3) }
+            if !layout.consumers.is_empty() { { circle("port", Point::new(row.right(), wire), 3.3) } }
+            { text("name", name_x, name_y, layout.fold(lang.pick(18.0, 17.0), 14.0), name) }
+            { for state_text }
+            { for logs.iter().map(|(partition, log)| replica(layout, picture, broker, partition, log, lang)) }
+        </g>
+    }
+}
+
+/// The role that the controller has given a replica. A fenced broker has none.
+fn role(layout: &Layout, broker: &BrokerView, partition: &PartitionView) -> Option<Label> {
+    let role = if partition.leader == Some(broker.id) { Label::Leader } else { Label::Follower };
+    (layout.has_roles && !broker.fenced).then_some(role)
+}
+
+/// A replica in words, for screen readers.
+fn describe(layout: &Layout, partition: &PartitionView, log: &ReplicaView, role: Option<Label>, lang: Lang) -> String {
+    let cell = |cell: &CellView| {
+        let key = cell.key.as_deref().unwrap_or(Label::NoKey.of(lang));
+        match (cell.mark.is_some(), cell.pending) {
+            (true, _) => format!("{key} ({})", Label::Lost.of(lang)),
+            (_, true) => format!("{key} ({})", Label::Uncommitted.of(lang)),
+            _ => key.to_owned(),
+        }
+    };
+    let records = if log.cells.is_empty() { Label::Empty.of(lang).to_owned() } else { list(log.cells.iter().map(cell)) };
+    let name = layout.has_lanes().then(|| story::partition(lang, partition.partition.partition));
+    let names: Vec<&str> = name.as_deref().into_iter().chain(role.map(|role| role.of(lang))).collect();
+    if names.is_empty() { records } else { format!("{}: {records}", list(names)) }
+}
+
+fn replica(layout: &Layout, picture: &Picture, broker: &BrokerView, partition: &PartitionView, log: &ReplicaView, lang: Lang) -> Html {
+    let number = partition.partition.partition;
+    let (area, role, is_off) = (layout.replica(broker.id, number), role(layout, broker, partition), broker.state == BrokerState::Down);
+    let leads = role == Some(Label::Leader) || !layout.has_roles;
+    let radius = if leads { 2.0 } else { layout.fold(8.0, 5.0) };
+    let window = layout.window(partition, log, 0);
+    let cells = log.cells.iter().filter(|cell| cell.offset >= window.first).map(|cell| {
+        let (place, is_keyed) = layout.cell(log, &window, cell.offset);
+        let class = match (cell.mark.is_some(), is_off, cell.pending, leads) {
+            (true, ..) => "record is-lost",
+            (_, true, ..) => "record is-frozen",
+            (_, _, true, true) => "record is-new",
+            (_, _, true, false) => "record is-new-copy",
+            (.., true) => "record is-committed",
+            (.., false) => "record is-copy",
+        };
+        html! {
+            <>
+                { record(class, place, radius, &cell.key.clone().filter(|_| is_keyed)) }
+                if layout.draws(Detail::Offsets) {
+                    { text("pale centered", place.center().x, area.bottom() + layout.fold(14.0, 11.0), layout.fold(14.0, 12.0), cell.offset) }
+                }
+                if cell.mark.is_some() && place.right() + 44.0 < area.right() {
+                    { text("state is-off", place.right() + 10.0, place.center().y, layout.fold(15.0, 12.0), Label::Lost.of(lang)) }
+                }
+            </>
+        }
+    });
+    let has_free_places = !is_off && log.cells.iter().all(|cell| cell.mark.is_none());
+    let free = (layout.places_before(&window, log.end_offset)..layout.places() as i64).filter(|_| has_free_places);
+    let bookmark = picture.cluster.consumers().flat_map(|consumer| &consumer.positions).find(|at| at.partition == partition.partition);
+    let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.draws(Detail::Bookmark) && leads).map(|next| {
+        let place = layout.cell(log, &window, next).0;
+        // A position before the records in view points at the mark that stands for them.
+        let x = if next < window.first { area.x } else { place.center().x };
+        let top = area.bottom() + layout.fold(25.0, 19.0);
+        html! {
+            <g class="bookmark">
+                <path d={format!("M{}l6 8h-12z", Point::new(x, top))} />
+                { text("centered", x.max(area.x + 28.0), top + layout.fold(19.0, 17.0), layout.fold(14.0, 12.0), Label::Bookmark.of(lang)) }
+            </g>
+        }
+    });
+    let band = Rect { height: layout.band(), ..area };
+    html! {
+        <g class={classes!("replica", if leads { "is-leader" } else { "is-follower" })}>
+            { rect("frame", area, if leads { 3.0 } else { layout.fold(14.0, 10.0) }) }
+            if let Some(role) = role {
+                if leads { { rect("band", band, 3.0) } }
+                { text("role", area.x + layout.fold(11.0, 7.0), band.center().y + if leads { -0.5 } else { 1.5 }, layout.fold(14.0, 12.0), role.of(lang)) }
+            }
+            { for free.map(|place| rect("free", layout.place(broker.id, number, place, 1), radius)) }
+            { for cells }
+            if window.first > 0 {
+                { path("earlier", format!("M{}l-4 4 4 4", Point::new(area.x + layout.fold(6.0, 3.0), layout.place(broker.id, number, 0, 1).center().y - 4.0))) }
+            }
+            { for bookmark }
+        </g>
+    }
+}
+
+/// A cross between any two brokers whose link is cut.
+pub(super) fn cuts(layout: &Layout, picture: &Picture) -> Html {
+    let is_broker = |id: i32| picture.cluster.broker(id).is_some();
+    let cut = picture.cluster.links.iter().filter(|link| (link.forward.cut || link.backward.cut) && is_broker(link.from.0) && is_broker(link.to.0));
+    let marks = cut.map(|link| {
+        let (upper, lower) = (layout.replica(link.from.0, 0), layout.replica(link.to.0, 0));
+        let (x, row) = (upper.center().x, layout.row(link.from.0));
+        let next_row = layout.rows.iter().map(|(_, other)| other.y).find(|y| *y > row.y).unwrap_or(row.bottom());
+        let middle = Point::new(x, (row.bottom() + next_row) / 2.0);
+        html! { <>{ path("cut", format!("M{}V{}", Point::new(x, upper.bottom()), n(lower.y))) }{ circle("cut-mark", middle, 10.0) }{ cross(middle, 4.0) }</> }
+    });
+    html! { <g aria-hidden="true">{ for marks }</g> }
+}
+
+pub(super) fn controller(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+    if !picture.has_controller {
+        return Html::default();
+    }
+    let waits = picture.countdown.map(|(_, left)| story::controller_waits(lang, left));
+    let Some(card) = layout.controller else {
+        let in_row = picture.countdown.zip(waits).map(|((broker, _), waits)| {
+            let at = Point::new(layout.row(broker).x + 104.0, layout.row(broker).y + 16.0);
+            html! { <>{ hexagon(at, 7.0) }{ text("label", at.x + 12.0, at.y, 13.0, waits) }</> }
+        });
+        return html! { <g class="controller">{ for in_row }{ election(layout, picture) }</g> };
+    };
+    let radius = layout.fold(21.0, 18.0);
+    let center = Point::new(card.x + radius + layout.fold(12.0, 10.0), card.center().y);
+    let countdown = picture.countdown.map(|(_, left)| {
+        let (cx, cy, r) = (n(center.x), n(center.y), n(radius));
+        html! {
+            <>
+                { circle("track", center, radius) }
+                <circle
+                    class="ring"
+                    {cx}
+                    {cy}
+                    {r}
+                    pathLength={RING_SECONDS.to_string()}
+                    stroke-dasharray={format!("{left} {RING_SECONDS}")}
+                    transform={format!("rotate(-90 {center})")}
+                />
+                { text("label centered", center.x, center.y - 0.5, layout.fold(15.0, 13.0), story::seconds(lang, left)) }
+            </>
+        }
+    });
+    let ends = picture.cluster.brokers.iter().map(|broker| {
+        let row = layout.row(broker.id);
+        (broker, Point::new(layout.fold(row.x + 14.0, row.right() - 74.0), row.y + layout.fold(41.0, 16.0)))
+    });
+    let line = ends.clone().next_back().filter(|_| !layout.is_narrow).map(|(_, last)| {
+        path("control-line", Path::from(card.right(), center.y).corner(last.x, center.y, last.x, last.y, 10.0).line(last.x, last.y).d)
+    });
+    let dots = ends.map(|(broker, at)| {
+        let is_off = broker.state == BrokerState::Down;
+        // A session counts in 40ths from the last heartbeat that the controller received.
+        let is_beating = layout.draws(Detail::Heartbeats) && !is_off && broker.session.is_some_and(|passed| passed < 2);
+        html! { <>if is_beating { { circle("pulse", at, 9.0) } }{ circle(if is_off { "beat is-off" } else { "beat" }, at, 4.0) }</> }
+    });
+    html! {
+        <g class="controller" role="img" aria-label={waits.unwrap_or_else(|| Label::Controller.of(lang).to_owned())}>
+            { for line }
+            { rect("card", card, layout.fold(12.0, 10.0)) }
+            { countdown.unwrap_or_else(|| hexagon(center, radius - 6.0)) }
+            { text("label", center.x + radius + 9.0, center.y, layout.fold(if card.width > 170.0 { 18.0 } else { 16.0 }, 14.0), Label::Controller.of(lang)) }
+            if !layout.is_narrow || layout.draws(Detail::Heartbeats) { { for dots } }
+            { election(layout, picture) }
+        </g>
+    }
+}
+
+/// An arrow from the old leader to the new one.
+fn election(layout: &Layout, picture: &Picture) -> Html {
+    let Some((partition, from, to)) = picture.election.filter(|(_, from, _)| picture.cluster.broker(*from).is_some()) else { return Html::default() };
+    let (old, new) = (layout.replica(from, partition), layout.replica(to, partition));
+    let (start, end, direction) = if old.y < new.y { (old.bottom(), new.y - 3.0, 1.0) } else { (old.y, new.bottom() + 3.0, -1.0) };
+    let head = n(6.0 * direction);
+    path("election", format!("M{}V{}m-5 {}l5 {head} 5 {}", Point::new(old.right() - layout.fold(24.0, 12.0), start), n(end), n(-6.0 * direction), n(-6.0 * direction)))
+}
+
+fn hexagon(center: Point, radius: f64) -> Html {
+    let corners = [(0.0, -1.0), (0.87, -0.5), (0.87, 0.5), (0.0, 1.0), (-0.87, 0.5), (-0.87, -0.5)];
+    let corners = corners.map(|(x, y)| Point::new(center.x + x * radius, center.y + y * radius).to_string());
+    path("hexagon", format!("M{}z", corners.join("L")))
+}

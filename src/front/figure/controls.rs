@@ -1,0 +1,184 @@
+//! The controls of a figure: real buttons, radio groups and switches, on the picture and beside the caption.
+//!
+//! `data-press` names a control, so that `front_start.js` can repeat a press that came before the program.
+
+use super::brokers::broker_name;
+use super::layout::{Layout, Rect};
+use super::shapes::{embed, path, text};
+use super::{Input, icon, rich};
+use kafka_playground::scene::path::n;
+use kafka_playground::scene::view::BrokerState;
+use kafka_playground::story::picture::Picture;
+use kafka_playground::story::{Control, Detail, Playback, Press};
+use kafka_playground::text::story::{self, Label};
+use yew::prelude::*;
+
+/// With more captions than this, their progress is not drawn.
+const MAX_PIPS: usize = 8;
+
+fn pressing<E: 'static>(on_input: &Callback<Input>, press: Press) -> Callback<E> {
+    on_input.reform(move |_| Input::Press(press))
+}
+
+/// The story's text for a key.
+fn label(playback: &Playback, key: &str) -> Html {
+    playback.words().get(key).map_or_else(|| key.into(), |text| rich(&text))
+}
+
+/// A radio group for the figure's choice. `group` tells it apart from the same group in the other fold.
+fn choices(playback: &Playback, class: &'static str, name: Label, group: &str, on_input: &Callback<Input>) -> Html {
+    let figure = playback.figure();
+    let options = figure.choices.iter().enumerate().map(|(index, choice)| {
+        html! {
+            <label>
+                <input
+                    type="radio"
+                    name={format!("{}-{group}", figure.name)}
+                    checked={index == playback.choice()}
+                    data-press={format!("choose-{index}")}
+                    onchange={pressing(on_input, Press::Choose(index))}
+                />
+                <span>{ if figure.choice_restarts { label(playback, choice) } else { choice.into() } }</span>
+            </label>
+        }
+    });
+    html! { <div {class} role="radiogroup" aria-label={name.of(playback.lang())}>{ for options }</div> }
+}
+
+/// The keys, the Send button, and how the chosen key gives a partition.
+pub(super) fn on_producer(playback: &Playback, layout: &Layout, picture: &Picture, on_input: &Callback<Input>) -> Html {
+    let (card, figure) = (layout.producer, playback.figure());
+    let keys_height = layout.key_choices.div_ceil(2) as f64 * 44.0;
+    // Each area has room around its controls, for their focus rings.
+    let (keys, send) = match layout.is_narrow {
+        false => (Rect::new(12.0, card.y + 46.0, card.width - 24.0, keys_height + 2.0), Rect::new(12.0, card.y + 46.0 + keys_height, card.width - 24.0, 56.0)),
+        true if layout.key_choices > 0 => (Rect::new(15.0, 24.0, 246.0, 52.0), Rect::new(261.0, 4.0, 100.0, 72.0)),
+        true => (Rect::default(), Rect::new(card.right() - 132.0, 4.0, 128.0, 52.0)),
+    };
+    let send_button = figure.send_button().map(|index| {
+        let onclick = pressing(on_input, Press::Action(index));
+        embed(send, html! { <button type="button" class="send" data-press="send" {onclick}>{ label(playback, &figure.actions()[index].key) }</button> })
+    });
+    html! {
+        <>
+            if layout.key_choices > 0 { { embed(keys, choices(playback, "keys", Label::Key, layout.fold("broad", "narrow"), on_input)) } }
+            { for send_button }
+            if layout.draws(Detail::Hash) { { for hash(playback, layout, picture, send.bottom()) } }
+        </>
+    }
+}
+
+fn hash(playback: &Playback, layout: &Layout, picture: &Picture, top: f64) -> Option<Html> {
+    let (lang, count) = (playback.lang(), layout.partitions as u32);
+    let key = playback.figure().choices.get(playback.choice())?;
+    let hash = picture.cluster.producers.first()?.key_hash;
+    let digits = hash.positive(key.as_bytes()).to_string();
+    let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
+    let (number, remainder) = (groups.join(","), hash.partition(key.as_bytes(), count));
+    if layout.is_narrow {
+        let result = html! { <tspan class="name">{ format!("{} {remainder}", Label::Remainder.of(lang)) }</tspan> };
+        return Some(text("plain", 22.0, top + 12.0, 13.0, html! { <>{ format!("{key} → {number} ÷ {count} → ") }{ result }</> }));
+    }
+    let right = layout.producer.width - 16.0;
+    let lines = [("pale", format!("{key} →"), number), ("pale", Label::DividedBy.of(lang).into(), count.to_string()), ("name", Label::Remainder.of(lang).into(), remainder.to_string())];
+    let lines = (0..).zip(lines).map(|(index, (class, name, value))| {
+        let y = top + 22.0 + 23.0 * f64::from(index);
+        html! { <>{ text(class, 16.0, y, 14.0, name) }<g class="to-left">{ text(if index == 2 { "name" } else { "plain" }, right, y, 14.0, value) }</g></> }
+    });
+    Some(html! { <>{ path("wire", format!("M16 {}H{}M16 {}H{}", n(top + 6.0), n(right), n(top + 84.0), n(right))) }{ for lines }</> })
+}
+
+pub(super) fn switches(playback: &Playback, layout: &Layout, picture: &Picture, on_input: &Callback<Input>) -> Html {
+    let switched = picture.cluster.brokers.iter().filter(|broker| playback.figure().switches.contains(&broker.id));
+    let switches = switched.map(|broker| {
+        let row = layout.row(broker.id);
+        let area = layout.fold(Rect::new(row.x + 20.0, row.y + 51.0, 66.0, 52.0), Rect::new(row.right() - 58.0, row.y - 11.0, 60.0, 54.0));
+        let button = html! {
+            <button
+                type="button"
+                class="switch"
+                role="switch"
+                aria-checked={(broker.state != BrokerState::Down).to_string()}
+                aria-label={broker_name(picture, broker.id, playback.lang())}
+                data-press={format!("switch-{}", broker.id)}
+                onclick={pressing(on_input, Press::Switch(broker.id))}
+            >
+                <span><span>{ icon::POWER.html() }</span></span>
+            </button>
+        };
+        embed(area, button)
+    });
+    switches.collect()
+}
+
+/// The progress of the captions, the settings, and the buttons that are not on the picture; `None` if there is nothing of the kind.
+pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<Input>) -> Option<Html> {
+    let (figure, lang) = (playback.figure(), playback.lang());
+    let others = figure.actions().iter().enumerate().filter(|(index, action)| !action.is_step && Some(*index) != figure.send_button());
+    let others: Vec<Html> = others
+        .map(|(index, action)| {
+            let onclick = pressing(on_input, Press::Action(index));
+            html! { <button type="button" class="control" data-press={action.key.clone()} {onclick}>{ label(playback, &action.key) }</button> }
+        })
+        .collect();
+    let (step, steps) = playback.progress();
+    let has_pips = (2..=MAX_PIPS).contains(&steps) && playback.quiz().is_none() && (!playback.is_finished() || playback.figure().holds);
+    let has_pips = has_pips && playback.control() != Some(Control::Skip);
+    // One element stands for all of these, so the focus stays when one gives way to the next.
+    let leads_on = playback.control().map(|control| {
+        let (class, press, content) = match control {
+            Control::Pause => ("control is-quiet", Press::Pause, html! { <>{ icon::PAUSE.html() }{ Label::Pause.of(lang) }</> }),
+            Control::Resume => ("control", Press::Pause, html! { <>{ icon::PLAY.html() }{ Label::Resume.of(lang) }</> }),
+            Control::Skip => ("control", Press::Skip, html! { <>{ icon::SKIP.html() }{ Label::Skip.of(lang) }</> }),
+            Control::Next => ("control is-main", Press::Next, html! { <>{ Label::Next.of(lang) }{ icon::ONWARD.html() }</> }),
+            Control::Step(index) => ("control is-main", Press::Action(index), label(playback, &figure.actions()[index].key)),
+        };
+        html! { <button type="button" {class} data-press="step" data-leads-on="" onclick={pressing(on_input, press)}>{ content }</button> }
+    });
+    let has_back = playback.can_go_back() && (!playback.is_finished() || figure.holds);
+    let is_empty = others.is_empty() && leads_on.is_none() && !has_back && !figure.choice_restarts;
+    (!is_empty).then(|| html! {
+        <div class="controls">
+            if has_pips {
+                <span class="pips" role="img" aria-label={story::progress(lang, step, steps)}>
+                    { for (1..=steps).map(|pip| html! { <i class={classes!((pip <= step).then_some("is-done"))} /> }) }
+                </span>
+            }
+            if figure.choice_restarts { { choices(playback, "settings", Label::Setting, "setting", on_input) } }
+            <>{ for others }</>
+            if has_back { <button type="button" class="control" onclick={pressing(on_input, Press::Back)}>{ Label::Back.of(lang) }</button> }
+            <>{ for leads_on }</>
+        </div>
+    })
+}
+
+/// The answers to the figure's question. They stay after the guess, and the run marks the right one.
+pub(super) fn quiz(playback: &Playback, on_input: &Callback<Input>) -> Html {
+    let Some(quiz) = playback.quiz() else { return Html::default() };
+    let lang = playback.lang();
+    let answers = quiz.options.iter().enumerate().map(|(index, option)| {
+        let (is_guess, is_right) = (quiz.guess == Some(index), quiz.right == Some(index));
+        html! {
+            <button
+                type="button"
+                class={classes!("answer", is_guess.then_some("is-guess"), is_right.then_some("is-right"))}
+                aria-disabled={quiz.guess.map(|_| "true")}
+                data-answer={quiz.guess.is_none().then_some("")}
+                onclick={pressing(on_input, Press::Answer(index))}
+            >
+                if is_right { { icon::RIGHT.html() } }
+                { label(playback, option) }
+                if is_guess { <small>{ Label::YourGuess.of(lang) }</small> }
+                if is_right { <span class="unseen">{ Label::RightAnswer.of(lang) }</span> }
+            </button>
+        }
+    });
+    let wrong = quiz.guess.filter(|guess| quiz.right.is_some_and(|right| right != *guess));
+    let reply = wrong.and_then(|guess| playback.words().get(&format!("wrong.{}", quiz.options[guess])));
+    html! {
+        <div class="quiz">
+            <div class="answers">{ for answers }</div>
+            <p class="reply" aria-live="polite">{ for reply.as_ref().map(rich) }</p>
+        </div>
+    }
+}

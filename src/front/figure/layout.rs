@@ -1,0 +1,316 @@
+//! Where everything stands in a figure, and the lines between. A broker is a row and a partition a column, as in the lab.
+//!
+//! The broad fold has the producer on the left and the consumers on the right; the narrow one has them above and below.
+
+use kafka_playground::scene::path::{Path, Point};
+use kafka_playground::scene::view::{PartitionView, ReplicaView};
+use kafka_playground::sim::NodeId;
+use kafka_playground::story::picture::Picture;
+use kafka_playground::story::{Detail, Figure};
+
+/// How many places of a log a record takes that shows its key, where there are several partitions.
+const KEY_PLACES: usize = 3;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) struct Rect {
+    pub(super) x: f64,
+    pub(super) y: f64,
+    pub(super) width: f64,
+    pub(super) height: f64,
+}
+
+impl Rect {
+    pub(super) fn new(x: f64, y: f64, width: f64, height: f64) -> Rect {
+        Rect { x, y, width, height }
+    }
+
+    pub(super) fn around(center: Point, width: f64, height: f64) -> Rect {
+        Rect::new(center.x - width / 2.0, center.y - height / 2.0, width, height)
+    }
+
+    pub(super) fn right(self) -> f64 {
+        self.x + self.width
+    }
+
+    pub(super) fn bottom(self) -> f64 {
+        self.y + self.height
+    }
+
+    pub(super) fn center(self) -> Point {
+        Point::new(self.x + self.width / 2.0, self.y + self.height / 2.0)
+    }
+}
+
+/// In the units of the drawing's `viewBox`, which are CSS pixels at full size.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Layout {
+    pub(super) is_narrow: bool,
+    pub(super) width: f64,
+    pub(super) height: f64,
+    pub(super) producer: Rect,
+    /// `None` if there is no room: the countdown then stands in the broker's row.
+    pub(super) controller: Option<Rect>,
+    /// The brokers' rows, by their ids.
+    pub(super) rows: Vec<(i32, Rect)>,
+    pub(super) consumers: Vec<(NodeId, Rect)>,
+    /// In the order of the cluster's groups.
+    pub(super) groups: Vec<Rect>,
+    pub(super) partitions: usize,
+    /// Whether replicas say if they lead or follow.
+    pub(super) has_roles: bool,
+    /// How many keys the producer offers.
+    pub(super) key_choices: usize,
+    pub(super) has_send_button: bool,
+    pub(super) has_switches: bool,
+    pub(super) details: Vec<Detail>,
+    /// The room for a broker's name, left of its replicas.
+    face: f64,
+    column: f64,
+}
+
+/// The records of a replica that there is room for.
+pub(super) struct Window {
+    /// The offset in the first place.
+    pub(super) first: i64,
+    /// From this offset on, records show their keys.
+    first_keyed: i64,
+}
+
+impl Layout {
+    /// `is_roomy` gives the rows more room, for a figure that fills the window.
+    pub(super) fn new(figure: &Figure, picture: &Picture, is_roomy: bool, is_narrow: bool) -> Layout {
+        let cluster = &picture.cluster;
+        let mut layout = Layout {
+            is_narrow,
+            partitions: cluster.partitions().count(),
+            has_roles: cluster.partitions().any(|partition| partition.replicas.len() > 1),
+            key_choices: if figure.choice_restarts { 0 } else { figure.choices.len() },
+            has_send_button: figure.send_button().is_some(),
+            has_switches: !figure.switches.is_empty(),
+            details: figure.details.clone(),
+            ..Layout::default()
+        };
+        if is_narrow {
+            layout.arrange_narrow(picture);
+        } else {
+            layout.arrange_broad(picture, is_roomy);
+        }
+        layout
+    }
+
+    pub(super) fn draws(&self, detail: Detail) -> bool {
+        self.details.contains(&detail)
+    }
+
+    /// Picks the value for this fold.
+    pub(super) fn fold<T>(&self, broad: T, narrow: T) -> T {
+        if self.is_narrow { narrow } else { broad }
+    }
+
+    pub(super) fn has_lanes(&self) -> bool {
+        self.partitions > 1
+    }
+
+    fn has_controller(&self) -> bool {
+        self.draws(Detail::Controller) || self.draws(Detail::Heartbeats)
+    }
+
+    /// The room below a replica, for offsets and the bookmark.
+    fn room_below(&self) -> f64 {
+        let offsets = if self.draws(Detail::Offsets) { self.fold(22.0, 16.0) } else { 0.0 };
+        offsets + if self.draws(Detail::Bookmark) { self.fold(26.0, 26.0) } else { 0.0 }
+    }
+
+    fn stack_rows(&mut self, picture: &Picture, first: Rect, gap: f64) -> f64 {
+        let rows = picture.cluster.brokers.iter().enumerate();
+        self.rows = rows.map(|(index, broker)| (broker.id, Rect { y: first.y + index as f64 * (first.height + gap), ..first })).collect();
+        self.rows.last().map_or(first.y, |(_, row)| row.bottom())
+    }
+
+    fn arrange_broad(&mut self, picture: &Picture, is_roomy: bool) {
+        let cluster = &picture.cluster;
+        let has_consumers = cluster.consumers().next().is_some();
+        let is_large = self.has_lanes() || self.key_choices > 0;
+        let (producer_width, left) = if is_large { (184.0, 244.0) } else { (160.0, 220.0) };
+        (self.face, self.column) = match (self.has_lanes(), has_consumers) {
+            (true, _) => (140.0, 164.0),
+            (false, true) => (140.0, 410.0),
+            (false, false) => (140.0, 590.0),
+        };
+        let top = if self.has_lanes() { 62.0 } else { 0.0 } + if self.has_controller() && !self.has_lanes() { 52.0 } else { 0.0 };
+        let row = Rect::new(left, top, self.face + self.partitions as f64 * self.column + 10.0, 110.0 + self.room_below());
+        let bottom = self.stack_rows(picture, row, if is_roomy || !self.has_lanes() { 44.0 } else { 34.0 });
+        let middle = (top + bottom) / 2.0;
+
+        let keys = self.key_choices.div_ceil(2) as f64 * 44.0;
+        let hash = if self.draws(Detail::Hash) { 84.0 } else { 0.0 };
+        let height = 52.0 + keys + if self.has_send_button { 56.0 } else { 0.0 } + hash + 40.0;
+        let below_controller = if self.has_controller() { 84.0 } else { 0.0 };
+        self.producer = Rect::new(0.0, (middle - height / 2.0).max(below_controller), producer_width, height);
+        self.controller = self.has_controller().then(|| Rect::new(0.0, 0.0, producer_width, 68.0));
+
+        let (x, width) = (row.right() + if cluster.groups.is_empty() { 58.0 } else { 84.0 }, 140.0);
+        let mut y = if cluster.groups.is_empty() { 0.0 } else { (top - 44.0).max(0.0) };
+        for group in &cluster.groups {
+            let (group_top, height) = (y, if group.members.len() > 1 { 96.0 } else { 128.0 });
+            y += 40.0;
+            for member in &group.members {
+                self.consumers.push((member.node, Rect::new(x, y, width, height)));
+                y += height + 8.0;
+            }
+            self.groups.push(Rect::new(x - 8.0, group_top, width + 16.0, y - group_top));
+            y += 14.0;
+        }
+        let height = if cluster.ungrouped.len() > 1 { 96.0 } else { 128.0 };
+        y = y.max(middle - (cluster.ungrouped.len() as f64 * (height + 36.0) - 36.0) / 2.0);
+        for consumer in &cluster.ungrouped {
+            self.consumers.push((consumer.node, Rect::new(x, y, width, height)));
+            y += height + 36.0;
+        }
+        let cards = || self.consumers.iter().map(|(_, card)| *card).chain(self.groups.iter().copied()).chain([self.producer, row]);
+        self.width = cards().map(Rect::right).fold(0.0, f64::max);
+        self.height = cards().map(Rect::bottom).fold(bottom + 10.0, f64::max);
+    }
+
+    fn arrange_narrow(&mut self, picture: &Picture) {
+        let cluster = &picture.cluster;
+        let (left, full) = (10.0, 354.0);
+        (self.width, self.face, self.column) = (374.0, 3.0, 348.0 / self.partitions.max(1) as f64);
+        self.controller = (self.has_controller() && !self.has_send_button).then(|| Rect::new(214.0, 0.0, 150.0, 60.0));
+        let height = if self.key_choices > 0 { 78.0 } else { 60.0 } + if self.draws(Detail::Hash) { 26.0 } else { 0.0 };
+        self.producer = Rect::new(left, 0.0, if self.controller.is_some() { 196.0 } else { full }, height);
+        let row = Rect::new(left, height + if self.has_lanes() { 32.0 } else { 16.0 }, full, 88.0 + self.room_below());
+        let bottom = self.stack_rows(picture, row, if self.has_lanes() { 14.0 } else { 26.0 });
+
+        let count = cluster.consumers().count().max(1) as f64;
+        let (mut x, y) = (left, bottom + 16.0);
+        let boxes = (cluster.groups.len() + cluster.ungrouped.len()) as f64;
+        let width = (full - 6.0 * (boxes - 1.0) - 4.0 * cluster.groups.iter().map(|group| group.members.len() + 1).sum::<usize>() as f64) / count;
+        for group in &cluster.groups {
+            let group_left = x;
+            for member in &group.members {
+                self.consumers.push((member.node, Rect::new(x + 4.0, y + 28.0, width, 100.0)));
+                x += width + 4.0;
+            }
+            self.groups.push(Rect::new(group_left, y, x + 4.0 - group_left, 132.0));
+            x += 10.0;
+        }
+        for consumer in &cluster.ungrouped {
+            self.consumers.push((consumer.node, Rect::new(x, y, width, 34.0)));
+            x += width + 6.0;
+        }
+        self.height = self.consumers.iter().map(|(_, card)| *card).chain(self.groups.iter().copied()).map(Rect::bottom).fold(bottom + 6.0, f64::max);
+    }
+
+    // ---- brokers and logs
+
+    pub(super) fn row(&self, broker: i32) -> Rect {
+        self.rows.iter().find(|(id, _)| *id == broker).map(|(_, row)| *row).unwrap_or_default()
+    }
+
+    /// The height at which messages travel along a broker's row.
+    pub(super) fn wire(&self, broker: i32) -> f64 {
+        self.row(broker).y + self.fold(15.0, 31.0)
+    }
+
+    /// A partition's column, from its heading to below the last broker.
+    pub(super) fn lane(&self, partition: i32) -> Rect {
+        let (Some((_, first)), Some((_, last))) = (self.rows.first(), self.rows.last()) else { return Rect::default() };
+        let (margin, top) = (self.fold(3.0, 1.5), first.y - self.fold(40.0, 24.0));
+        let x = first.x + self.face + f64::from(partition) * self.column;
+        Rect::new(x + margin, top, self.column - 2.0 * margin, last.bottom() + self.fold(10.0, 4.0) - top)
+    }
+
+    pub(super) fn replica(&self, broker: i32, partition: i32) -> Rect {
+        let (row, margin) = (self.row(broker), self.fold(8.0, if self.has_lanes() { 3.0 } else { 6.0 }));
+        let x = row.x + self.face + f64::from(partition) * self.column;
+        Rect::new(x + margin, row.y + self.fold(28.0, 36.0), self.column - 2.0 * margin, self.fold(69.0, 46.0))
+    }
+
+    /// The height of the band that names a replica's role.
+    pub(super) fn band(&self) -> f64 {
+        if self.has_roles { self.fold(24.0, 18.0) } else { 0.0 }
+    }
+
+    pub(super) fn places(&self) -> usize {
+        match (self.has_lanes(), self.column > 500.0) {
+            (true, _) => self.fold(6, 5),
+            (false, true) => 7,
+            (false, false) => 5,
+        }
+    }
+
+    fn key_places(&self) -> i64 {
+        if self.has_lanes() { KEY_PLACES as i64 } else { 1 }
+    }
+
+    /// `count` neighbouring places of a log, from the place `first` on.
+    pub(super) fn place(&self, broker: i32, partition: i32, first: i64, count: i64) -> Rect {
+        let (replica, inset, gap) = (self.replica(broker, partition), self.fold(8.0, 4.0), if self.has_lanes() { 2.5 } else { 5.0 });
+        let pitch = (replica.width - 2.0 * inset + gap) / self.places() as f64;
+        let height = if self.has_roles { self.fold(30.0, 19.0) } else { self.fold(44.0, 32.0) };
+        let y = replica.y + self.band() + (replica.height - self.band() - height) / 2.0;
+        Rect::new(replica.x + inset + first as f64 * pitch, y, count as f64 * pitch - gap, height)
+    }
+
+    /// Which records of a replica are in view. Replicas of a partition show the same offsets in the same places, unless one is far behind.
+    pub(super) fn window(&self, partition: &PartitionView, log: &ReplicaView, at_least: i64) -> Window {
+        let end_of = |log: &ReplicaView| log.cells.last().map_or(log.end_offset, |cell| cell.offset + 1);
+        let common_end = partition.logs.iter().map(|log| end_of(log)).fold(at_least, i64::max);
+        let has_keys = partition.logs.iter().flat_map(|log| &log.cells).all(|cell| cell.key.is_some());
+        let window = |end: i64| {
+            // The bookmark needs a place behind the last record.
+            let places = self.places() as i64 - i64::from(self.draws(Detail::Bookmark));
+            let extra = if has_keys { self.key_places() - 1 } else { 0 };
+            let count = end.min(places - extra);
+            let keyed = match extra {
+                _ if !has_keys => 0,
+                0 => count,
+                _ if self.draws(Detail::Keys) => ((places - count) / extra).min(count),
+                _ => 1,
+            };
+            Window { first: end - count, first_keyed: end - keyed }
+        };
+        let common = window(common_end);
+        if common.first > 0 && end_of(log) <= common.first { window(end_of(log)) } else { common }
+    }
+
+    /// Where the record with this offset stands, and whether it shows its key.
+    pub(super) fn cell(&self, log: &ReplicaView, window: &Window, offset: i64) -> (Rect, bool) {
+        let is_keyed = offset >= window.first_keyed;
+        let first = self.places_before(window, offset).min(self.places() as i64 - if is_keyed { self.key_places() } else { 1 });
+        (self.place(log.broker, log.partition.partition, first, if is_keyed { self.key_places() } else { 1 }), is_keyed)
+    }
+
+    /// How many places the records before an offset take.
+    pub(super) fn places_before(&self, window: &Window, offset: i64) -> i64 {
+        (offset - window.first).max(0) + (offset - window.first_keyed).max(0) * (self.key_places() - 1)
+    }
+
+    // ---- lines
+
+    /// From the producer to the left end of a broker's wire.
+    pub(super) fn producer_link(&self, broker: i32) -> Path {
+        let (card, x, y) = (self.producer, self.row(broker).x, self.wire(broker));
+        let from = Point::new(self.fold(card.right(), card.x), card.center().y);
+        let start = Path::from(from.x, from.y);
+        match self.is_narrow {
+            true => start.corner(2.0, from.y, 2.0, y, 8.0).corner(2.0, y, x, y, 8.0),
+            false => start.curve(((from.x + x) / 2.0, from.y), ((from.x + x) / 2.0, y), (x, y)),
+        }
+    }
+
+    /// From the right end of a broker's wire to a consumer.
+    pub(super) fn consumer_link(&self, broker: i32, card: Rect) -> Path {
+        let (x, y) = (self.row(broker).right(), self.wire(broker));
+        let start = Path::from(x, y);
+        if self.is_narrow {
+            let (side, bus) = (x + 8.0, self.rows.last().map_or(y, |(_, row)| row.bottom()) + 10.0);
+            // The line passes beside the name of a group.
+            let end = if self.groups.is_empty() { card.center().x } else { card.right() - 8.0 };
+            return start.corner(side, y, side, bus, 8.0).corner(side, bus, end, bus, 8.0).corner(end, bus, end, card.y, 6.0).line(end, card.y);
+        }
+        let to = Point::new(card.x, card.center().y);
+        start.curve(((x + to.x) / 2.0, y), ((x + to.x) / 2.0, to.y), (to.x, to.y))
+    }
+}

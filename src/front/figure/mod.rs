@@ -1,0 +1,162 @@
+//! A figure as HTML and SVG: its picture, its caption and its controls. It keeps no state, so the build and the browser draw it alike.
+
+mod brokers;
+mod clients;
+mod controls;
+pub(crate) mod icon;
+mod layout;
+mod shapes;
+mod tokens;
+
+use kafka_playground::story::picture::{Picture, Token};
+use kafka_playground::story::{Playback, Press, Sentences};
+use kafka_playground::text::story::Label;
+use kafka_playground::text::{Kind, Lang, Rich};
+use layout::Layout;
+use std::rc::Rc;
+use strum::{EnumString, IntoStaticStr};
+use yew::prelude::*;
+
+/// Where a figure stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub(crate) enum Place {
+    /// On the first screen.
+    Opening,
+    Chapter,
+    /// On a page of its own, which other sites embed.
+    Frame,
+}
+
+/// What a figure needs to know of its page.
+pub(crate) struct Surroundings {
+    pub(crate) place: Place,
+    /// The heading of its chapter.
+    pub(crate) title: String,
+    /// The way from the page to the site's root.
+    pub(crate) site: String,
+    /// The link below it: to the rest of the story, to its own page, or from there to the story.
+    pub(crate) link_text: String,
+    pub(crate) link: String,
+}
+
+#[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))] // a static page takes no input
+pub(crate) enum Input {
+    Press(Press),
+    /// The visitor is about to follow or copy the link into the lab.
+    NeedLink,
+}
+
+/// `run_link` is the fragment that opens the run in the lab.
+pub(crate) fn figure(playback: &Playback, surroundings: &Surroundings, run_link: &str, on_input: &Callback<Input>) -> Html {
+    let Surroundings { place, title, site, link_text, link } = surroundings;
+    let lang = playback.lang();
+    let picture = Rc::new(playback.picture());
+    let tokens = playback.tokens(&picture);
+    // The build doesn't know the window's width, so both folds are there, and the style sheet shows one.
+    let folds = [false, true].map(|is_narrow| Rc::new(Layout::new(playback.figure(), &picture, *place != Place::Chapter, is_narrow)));
+    let is_wide = folds[0].width > 1000.0;
+    let drawings = folds.into_iter().map(|layout| drawing(playback, layout, &picture, &tokens, on_input));
+
+    let target = (*place == Place::Frame).then_some("_blank");
+    let to_lab = html! {
+        <a
+            class="to-lab"
+            href={format!("{site}lab.html?lang={}#{run_link}", lang.tag())}
+            {target}
+            onpointerdown={on_input.reform(|_| Input::NeedLink)}
+            onfocus={on_input.reform(|_| Input::NeedLink)}
+            onclick={on_input.reform(|_| Input::NeedLink)}
+        >
+            { Label::OpenInLab.of(lang) }{ icon::ONWARD.html() }
+        </a>
+    };
+    let restart = html! {
+        if playback.is_touched() {
+            <button type="button" class="restart" onclick={on_input.reform(|_| Input::Press(Press::Restart))}>
+                { icon::RESTART.html() }<span>{ Label::StartOver.of(lang) }</span>
+            </button>
+        }
+    };
+    let controls = controls::beside_caption(playback, on_input);
+    let (beside, below) = match (place, controls) {
+        (Place::Opening, Some(controls)) => (Html::default(), controls),
+        (Place::Opening, None) => (Html::default(), html! { <a class="onward" href={link.clone()}>{ link_text }{ icon::DOWN.html() }</a> }),
+        (_, controls) => {
+            let link = html! { <a class="related" href={link.clone()} {target}>{ link_text }</a> };
+            (controls.unwrap_or_else(|| html! { <div class="controls" /> }), link)
+        }
+    };
+    html! {
+        <figure class={classes!("figure", is_wide.then_some("is-wide"))} aria-label={title.clone()}>
+            <div class="panel">
+                <div class="drawings">{ for drawings }</div>
+                <div class="narration">
+                    { caption(playback) }
+                    { beside }
+                    { controls::quiz(playback, on_input) }
+                </div>
+            </div>
+            <div class="figure-foot">{ restart }{ below }{ to_lab }</div>
+        </figure>
+    }
+}
+
+fn drawing(playback: &Playback, layout: Rc<Layout>, picture: &Rc<Picture>, tokens: &[Token], on_input: &Callback<Input>) -> Html {
+    let lang = playback.lang();
+    html! {
+        <svg class={classes!("drawing", if layout.is_narrow { "is-narrow" } else { "is-broad" })} viewBox={format!("0 0 {} {}", layout.width, layout.height)}>
+            <Standing layout={layout.clone()} picture={picture.clone()} {lang} />
+            { controls::on_producer(playback, &layout, picture, on_input) }
+            { controls::switches(playback, &layout, picture, on_input) }
+            <g class="tokens" aria-hidden="true">{ for tokens.iter().map(|token| tokens::token(token, &layout, picture, lang)) }</g>
+        </svg>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct StandingProps {
+    layout: Rc<Layout>,
+    picture: Rc<Picture>,
+    lang: Lang,
+}
+
+/// Everything that does not fly. It is drawn again only when it changes, not in every frame.
+#[component]
+fn Standing(StandingProps { layout, picture, lang }: &StandingProps) -> Html {
+    html! {
+        <>
+            { brokers::lanes(layout, picture, *lang) }
+            { clients::links(layout, picture) }
+            { clients::producer(layout, picture, *lang) }
+            { for picture.cluster.brokers.iter().map(|broker| brokers::broker(layout, picture, broker, *lang)) }
+            { clients::consumers(layout, picture, *lang) }
+            { brokers::cuts(layout, picture) }
+            { brokers::controller(layout, picture, *lang) }
+        </>
+    }
+}
+
+fn caption(playback: &Playback) -> Html {
+    // An invisible copy of the longest text keeps the height, so that no button moves away from under a finger.
+    let longest = playback.longest_caption();
+    html! {
+        <div class="captions">
+            <p class="caption" data-caption="" aria-live="polite" aria-atomic="true" tabindex="-1">{ sentences(&playback.sentences()) }</p>
+            <p class="caption is-spacer" aria-hidden="true">{ sentences(longest) }</p>
+        </div>
+    }
+}
+
+pub(crate) fn sentences(Sentences(first, rest): &Sentences) -> Html {
+    html! { <><span>{ rich(first) }</span>{ " " }<span>{ rich(rest) }</span></> }
+}
+
+fn rich(text: &Rich) -> Html {
+    let pieces = text.0.iter().map(|piece| match piece.kind {
+        Kind::Plain => html! { <>{ &piece.text }{ &piece.tail }</> },
+        Kind::Name | Kind::Strong => html! { <><b>{ &piece.text }</b>{ &piece.tail }</> },
+        Kind::Code => html! { <><code>{ &piece.text }</code>{ &piece.tail }</> },
+    });
+    pieces.collect()
+}

@@ -1,0 +1,87 @@
+//! Draws the messages in flight, each at its place on the way between two nodes.
+
+use super::layout::{Layout, Rect};
+use super::shapes::{circle, cross, path, record, rect, text, tick};
+use kafka_playground::scene::path::{Path, Point, n};
+use kafka_playground::story::picture::{Key, Load, Picture, Token};
+use kafka_playground::text::Lang;
+use kafka_playground::text::story::Label;
+use yew::prelude::*;
+
+pub(super) fn token(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Html {
+    draw(token, layout, picture, lang).unwrap_or_default()
+}
+
+/// `None` if one of its ends is not in the picture.
+fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option<Html> {
+    let (from, to, share) = (token.from.0, token.to.0, token.progress as f64 / 1e6);
+    // Where a record stands, or will stand, in a broker's log.
+    let cell = |broker: i32, partition: i32, offset: Option<i64>| {
+        let partition = picture.cluster.partitions().find(|view| view.partition.partition == partition)?;
+        let log = partition.log_on(broker)?;
+        let offset = offset.unwrap_or(log.end_offset);
+        Some(layout.cell(log, &layout.window(partition, log, offset + 1), offset).0.center())
+    };
+    Some(match &token.load {
+        Load::Ack | Load::Refusal => {
+            let at = layout.producer_link(from).reversed().at(share);
+            if token.load == Load::Ack { tick(at) } else { html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> } }
+        }
+        Load::Fetch { partition } => {
+            let (follower, leader) = (layout.replica(from, *partition), layout.replica(to, *partition));
+            let x = cell(to, *partition, None)?.x.min(leader.right() - 26.0);
+            let (start, end) = if follower.y < leader.y { (follower.bottom(), leader.y) } else { (follower.y, leader.bottom()) };
+            let at = Point::new(x, start + (end - start) * share);
+            // A request that has only just left waits with the picture, and would look like a part of it.
+            (share > 0.2).then(|| html! {
+                <g class="fetch">
+                    { rect("body", Rect::around(at, layout.fold(58.0, 50.0), layout.fold(22.0, 18.0)), 11.0) }
+                    { text("centered", at.x, at.y - 0.5, layout.fold(13.0, 11.0), Label::NextFetch.of(lang)) }
+                </g>
+            })?
+        }
+        Load::Records { partition, offset: None, keys, .. } => {
+            let (end, wire) = (cell(to, *partition, None)?, layout.wire(to));
+            let way = layout.producer_link(to).corner(end.x, wire, end.x, end.y, 12.0).line(end.x, end.y);
+            train("record is-new", layout, &way, share, keys)
+        }
+        Load::Records { partition, offset, keys, is_committed } if picture.cluster.broker(to).is_some() => {
+            let (start, end) = (cell(from, *partition, *offset)?, cell(to, *partition, *offset)?);
+            let way = Path::from(start.x, start.y).line(end.x, end.y);
+            let (at, is_down) = (way.at(share), end.y > start.y);
+            let leader = layout.replica(from, *partition);
+            let edge = if is_down { leader.bottom().min(at.y) } else { leader.y.max(at.y) };
+            html! {
+                <>
+                    { path("trail", format!("M{}V{}", Point::new(at.x, edge), n(at.y))) }
+                    { rect("envelope", Rect::around(at, size(layout, keys).0 + 12.0, size(layout, keys).1 + 9.0), 11.0) }
+                    { train(if *is_committed { "record is-committed" } else { "record is-new" }, layout, &way, share, keys) }
+                </>
+            }
+        }
+        Load::Records { partition, offset, keys, .. } => {
+            let (start, wire) = (cell(from, *partition, *offset)?, layout.wire(from));
+            let card = layout.consumers.iter().find(|(node, _)| *node == token.to)?.1;
+            let way = Path::from(start.x, start.y).corner(start.x, wire, layout.row(from).right(), wire, 12.0);
+            train("record is-committed", layout, &way.then(&layout.consumer_link(from, card)), share, keys)
+        }
+    })
+}
+
+fn size(layout: &Layout, keys: &[Key]) -> (f64, f64) {
+    let has_key = keys.iter().any(Option::is_some);
+    (if has_key { layout.fold(60.0, 42.0) } else { layout.fold(20.0, 13.0) }, layout.fold(26.0, 19.0))
+}
+
+/// The records of one message, one behind the other.
+fn train(class: &'static str, layout: &Layout, way: &Path, share: f64, keys: &[Key]) -> Html {
+    let (width, height) = size(layout, keys);
+    let records = keys.iter().enumerate().rev().map(|(index, key)| {
+        // They spread out on the way, and close up again at its end.
+        let behind = index as f64 * (width + 4.0) * (4.0 * share * (1.0 - share)).min(way.length() / 400.0);
+        let at = way.at_length((share * way.length() - behind).max(0.0));
+        // On a phone the links run along the edges, where half of a record would be cut off.
+        record(class, Rect::around(Point::new(at.x.clamp(width / 2.0, layout.width - width / 2.0), at.y), width, height), 2.0, key)
+    });
+    records.collect()
+}

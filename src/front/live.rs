@@ -1,0 +1,151 @@
+//! Plays a figure in the browser, in place of its first picture. It asks for frames only while something moves and it is in view.
+
+use crate::figure::{Input, Place, Surroundings, figure};
+use crate::frames::Frames;
+use js_sys::Array;
+use kafka_playground::question::Words;
+use kafka_playground::story::{Figure, Playback, Press};
+use kafka_playground::text::Lang;
+use std::rc::Rc;
+use wasm_bindgen::prelude::*;
+use web_sys::{Element, HtmlElement, IntersectionObserver, IntersectionObserverEntry};
+use yew::prelude::*;
+
+/// Brings the figure to life that the build has written into `root`, with its sources in `data-` attributes.
+#[wasm_bindgen]
+#[allow(unreachable_pub)] // JavaScript reaches it
+pub fn mount(root: Element) -> Result<(), JsError> {
+    let data = |name: &str| root.get_attribute(&format!("data-{name}")).unwrap_or_default();
+    let words = Words::parse("", &data("words")).map_err(|error| JsError::new(&error.to_string()))?;
+    let figure = Figure::parse(&data("figure"), &data("scenario"))?;
+    let playback = Playback::new(Rc::new(figure), Rc::new(words), Lang::from_tag(&data("lang")))?;
+    let place = data("place").parse().unwrap_or(Place::Chapter);
+    let surroundings = Surroundings { place, title: data("title"), site: data("site"), link_text: data("link-text"), link: data("link") };
+    root.set_inner_html("");
+    let props = Props { root: root.clone(), start: Rc::new((playback, surroundings)) };
+    yew::Renderer::<Live>::with_root_and_props(root, props).render();
+    Ok(())
+}
+
+#[derive(Properties)]
+struct Props {
+    root: Element,
+    start: Rc<(Playback, Surroundings)>,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Props) -> bool {
+        Rc::ptr_eq(&self.start, &other.start)
+    }
+}
+
+enum Message {
+    Input(Input),
+    /// So many real microseconds have passed.
+    Frame(i64),
+    InView(bool),
+}
+
+struct Live {
+    playback: Playback,
+    /// The fragment that opens the run in the lab. Packing it takes too long for every frame.
+    run_link: String,
+    on_input: Callback<Input>,
+    frames: Option<Frames>,
+    is_in_view: bool,
+    /// Whether the focus was inside before this render, which may remove the focused button.
+    had_focus: bool,
+    _on_intersection: Closure<dyn FnMut(Array)>,
+}
+
+impl Component for Live {
+    type Message = Message;
+    type Properties = Props;
+
+    fn create(context: &Context<Self>) -> Live {
+        let (playback, surroundings) = &*context.props().start;
+        let link = context.link().clone();
+        let on_intersection = Closure::new(move |entries: Array| {
+            let latest = entries.at(-1).unchecked_into::<IntersectionObserverEntry>();
+            link.send_message(Message::InView(latest.is_intersecting()));
+        });
+        if let Ok(observer) = IntersectionObserver::new(on_intersection.as_ref().unchecked_ref()) {
+            observer.observe(&context.props().root);
+        }
+        let mut playback = playback.clone();
+        playback.is_still = prefers_no_motion();
+        Live {
+            run_link: playback.link(&surroundings.title),
+            playback,
+            on_input: context.link().callback(Message::Input),
+            frames: Frames::new(context.link().callback(Message::Frame)),
+            is_in_view: true,
+            had_focus: false,
+            _on_intersection: on_intersection,
+        }
+    }
+
+    fn update(&mut self, context: &Context<Self>, message: Message) -> bool {
+        let Props { root, start } = context.props();
+        self.had_focus = has_focus(root);
+        let wants_link = matches!(message, Message::Input(Input::NeedLink));
+        match message {
+            Message::Input(Input::Press(press)) => {
+                if matches!(press, Press::Action(_) | Press::Switch(_)) {
+                    self.playback.is_still = prefers_no_motion();
+                }
+                // The build has pressed every control. If the cluster refuses one in another order, the figure stays as it is.
+                if let Err(error) = self.playback.press(press) {
+                    web_sys::console::warn_1(&error.to_string().into());
+                }
+            }
+            Message::Input(Input::NeedLink) => {}
+            Message::Frame(real) => self.playback.frame(real),
+            Message::InView(is_in_view) => {
+                self.is_in_view = is_in_view;
+                self.schedule();
+                return false;
+            }
+        }
+        if wants_link || !self.playback.needs_frames() {
+            self.run_link = self.playback.link(&start.1.title);
+        }
+        self.schedule();
+        true
+    }
+
+    fn view(&self, context: &Context<Self>) -> Html {
+        figure(&self.playback, &context.props().start.1, &self.run_link, &self.on_input)
+    }
+
+    fn rendered(&mut self, context: &Context<Self>, _: bool) {
+        let root = &context.props().root;
+        if std::mem::take(&mut self.had_focus) && !has_focus(root) {
+            let successor = ["[data-answer]", "[data-leads-on]", "[data-caption]"].iter().find_map(|what| root.query_selector(what).ok()?);
+            if let Some(successor) = successor.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
+                let options = web_sys::FocusOptions::new();
+                options.set_prevent_scroll(true);
+                _ = successor.focus_with_options(&options);
+            }
+        }
+    }
+}
+
+impl Live {
+    fn schedule(&self) {
+        match &self.frames {
+            Some(frames) if self.is_in_view && self.playback.needs_frames() => frames.wake(),
+            Some(frames) => frames.rest(),
+            None => {}
+        }
+    }
+}
+
+fn has_focus(root: &Element) -> bool {
+    root.owner_document().and_then(|document| document.active_element()).is_some_and(|focused| root.contains(Some(&focused)))
+}
+
+fn prefers_no_motion() -> bool {
+    let media = web_sys::window().and_then(|window| window.match_media("(prefers-reduced-motion: reduce)").ok()?);
+    media.is_some_and(|media| media.matches())
+}

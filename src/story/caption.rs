@@ -1,0 +1,151 @@
+//! What a figure's caption can be about, and how it is put into a story's words.
+
+use crate::kafka::record::RecordId;
+use crate::question::Words;
+use crate::text::{Rich, fill};
+use std::rc::Rc;
+use strum::{EnumIter, IntoStaticStr};
+
+/// Something that a figure recognises in its run. It is told if the story has words under its name, in lower case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub enum Moment {
+    // ---- the way of the visitor's record; each is told while the record travels towards it
+    /// The producer has chosen its partition.
+    Sent,
+    /// The leader appends it.
+    Appended,
+    /// Every follower that is not fenced fetches it.
+    Copied,
+    /// The high watermark passes it.
+    Committed,
+    /// The producer has its ack, and every consumer of the partition has read it.
+    Delivered,
+    /// The producer gives it up.
+    Failed,
+
+    // ---- where the records of one press were stored, if there were several
+    /// All in one partition.
+    Together,
+    /// Each in another partition.
+    Apart,
+    /// Neither of these.
+    Split,
+
+    // ---- what holds the record up
+    /// It needs a broker that is off.
+    Waiting,
+    /// It needs a broker that is starting.
+    Delayed,
+    /// Its partition has fewer replicas in sync than `min.insync.replicas`, because a broker is off.
+    Refused,
+
+    // ---- brokers
+    /// A broker is off, and the controller has not fenced it yet.
+    Silent,
+    /// A running broker takes a partition over.
+    Elected,
+    /// The controller fences a broker that is off and led no partition.
+    Fenced,
+    /// A broker that was already fenced is off.
+    Down,
+    /// A partition has no leader, and a broker is off.
+    Offline,
+    /// A broker is on, but not yet in sync.
+    Starting,
+    /// A broker is back in the ISR of all its partitions.
+    Synced,
+}
+
+impl Moment {
+    pub fn key(self) -> &'static str {
+        self.into()
+    }
+
+    /// The placeholders that its words may use.
+    pub(super) fn placeholders(self) -> &'static [&'static str] {
+        use Moment::*;
+        match self {
+            Sent | Refused => &["key", "partition"],
+            Appended | Copied | Committed | Delivered => &["key", "partition", "offset", "broker"],
+            Failed | Waiting => &["key"],
+            Delayed => &["key", "broker"],
+            Together | Offline => &["partition"],
+            Apart | Split => &[],
+            Elected => &["partition", "broker"],
+            Silent | Fenced | Down | Starting | Synced => &["broker"],
+        }
+    }
+}
+
+/// The record, partition and broker that a caption names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Subject {
+    pub record: Option<RecordId>,
+    pub key: Option<Rc<str>>,
+    pub partition: Option<i32>,
+    pub offset: Option<i64>,
+    /// For a record that travels, its partition's leader.
+    pub broker: Option<i32>,
+}
+
+/// What the caption of a figure says, in no particular language.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Caption {
+    /// The words of this key: `start`, `why`, or one that the scenario gives with `say`.
+    Said(String),
+    /// The question of an `ask`.
+    Ask,
+    Moment(Moment, Subject),
+    /// The story has no words for the present state.
+    Blank,
+}
+
+/// A caption in words: the first sentence, and the rest.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sentences(pub Rich, pub Rich);
+
+impl Caption {
+    /// Its words, those under `KEY.CHOICE` before those under `KEY`; empty if there are none.
+    pub fn sentences(&self, words: &Words, choice: &str) -> Sentences {
+        let key = match self {
+            Caption::Said(key) => key,
+            Caption::Ask => "ask",
+            Caption::Moment(moment, _) => moment.key(),
+            Caption::Blank => return Sentences::default(),
+        };
+        let mut text = lookup(words, key, choice).unwrap_or_default().markdown();
+        if let Caption::Moment(_, Subject { key, partition, offset, broker, .. }) = self {
+            let numbers = [("{partition}", partition.map(i64::from)), ("{offset}", *offset), ("{broker}", broker.map(i64::from))];
+            for (placeholder, number) in numbers {
+                text = text.replace(placeholder, &number.unwrap_or(-1).to_string());
+            }
+            text = text.replace("{key}", key.as_deref().unwrap_or("–"));
+        }
+        Sentences::split(&text)
+    }
+}
+
+pub(super) fn lookup(words: &Words, key: &str, choice: &str) -> Option<Rich> {
+    words.get(&format!("{key}.{choice}")).or_else(|| words.get(key))
+}
+
+impl Sentences {
+    /// Splits a text with `**` and backticks behind its first sentence.
+    pub fn split(text: &str) -> Sentences {
+        let text = text.replace('\'', "’");
+        let is_end = |at: &usize| {
+            let (before, after) = text.split_at(*at);
+            // In Korean a sentence goes on behind a quoted question.
+            let ends_quote = before.ends_with(".”") || before.ends_with("?”") && after.trim_start().starts_with(|c: char| c.is_ascii_uppercase());
+            (before.ends_with(['.', '?', '!']) || ends_quote) && before.matches("**").count() % 2 == 0
+        };
+        let end = text.match_indices(' ').map(|(at, _)| at).find(is_end).unwrap_or(text.len());
+        Sentences(fill(&text[..end], &[]), fill(text[end..].trim_start(), &[]))
+    }
+
+    /// Both as one text.
+    pub fn joined(&self) -> Rich {
+        Rich::sentences([self.0.clone(), self.1.clone()])
+    }
+}

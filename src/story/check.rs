@@ -1,0 +1,150 @@
+//! Checks a figure when its story is built: its words fit its scenario, it can be drawn, and its runs end as its `check` lines say.
+
+use super::StoryError;
+use super::caption::{Moment, Sentences};
+use super::figure::{Check, Figure};
+use super::playback::{MAX_STEPS, Playback, Press};
+use crate::kafka::config::nearest::nearest;
+use crate::lab::runner::Runner;
+use crate::question::Words;
+use crate::question::scenario::Mark;
+use crate::sim::NodeId;
+use crate::text::Lang;
+use crate::world::script::answer_matches;
+use std::rc::Rc;
+use strum::IntoEnumIterator;
+
+/// How much fits into a figure on a phone.
+const MAX_BROKERS: usize = 5;
+const MAX_PARTITIONS: usize = 4;
+const MAX_CONSUMERS: usize = 3;
+const MAX_KEYS: usize = 4;
+
+/// The captions of a figure's first `check`, which readers without JavaScript get in place of its controls.
+///
+/// # Errors
+/// Names the line of a press that does not work.
+pub fn transcript(start: &Playback) -> Result<Vec<Sentences>, StoryError> {
+    let Some(check) = start.figure().checks.first() else { return Ok(Vec::new()) };
+    let mut captions = play(start, check)?.1;
+    captions.retain(|caption| !caption.0.is_empty());
+    captions.dedup();
+    Ok(captions)
+}
+
+impl Figure {
+    /// Checks the figure with its words, which begin below line `line` of `file`.
+    ///
+    /// # Errors
+    /// Names the file and line of the first mistake.
+    pub fn check(self: &Rc<Figure>, words: &Rc<Words>, lang: Lang, file: &str, line: usize) -> Result<(), StoryError> {
+        self.check_words(words).map_err(|(at, why)| StoryError::new(file, at.unwrap_or(line), why))?;
+        for choice in 0..self.variants.len() {
+            // Every control has to work, whether or not a check presses it.
+            let mut playback = Playback::with_choice(self.clone(), words.clone(), lang, choice)?;
+            self.check_size(&playback)?;
+            for press in (0..self.actions().len()).map(Press::Action).chain(self.switches.iter().copied().map(Press::Switch)) {
+                playback.press(press)?;
+                playback.finish();
+                self.check_size(&playback)?;
+            }
+        }
+        let start = Playback::new(self.clone(), words.clone(), lang)?;
+        for check in &self.checks {
+            let mut lab = play(&start, check)?.0.lab().clone();
+            lab.branch();
+            let mut runner = Runner::new(lab, MAX_STEPS);
+            runner.give(&check.command).and_then(|()| runner.run_until(None)).map_err(|error| self.error(check.line, error.to_string()))?;
+            let answer = runner.answers.concat();
+            if !answer_matches(&check.answer, &answer) {
+                let (found, expected) = (answer.join("\n"), check.answer.join("\n"));
+                return Err(self.error(check.line, format!("found the answer\n{found}\nexpected\n{expected}")));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_size(&self, playback: &Playback) -> Result<(), StoryError> {
+        let cluster = playback.picture().cluster;
+        let counts = [
+            ("brokers", cluster.brokers.len(), 1..=MAX_BROKERS),
+            ("topics", cluster.topics.len(), 1..=1),
+            ("partitions", cluster.partitions().count(), 1..=MAX_PARTITIONS),
+            ("producers", cluster.producers.len(), 1..=1),
+            ("consumers", cluster.consumers().count(), 0..=MAX_CONSUMERS),
+            ("keys to choose from", if self.choice_restarts { 0 } else { self.choices.len() }, 0..=MAX_KEYS),
+        ];
+        match counts.into_iter().find(|(_, count, room)| !room.contains(count)) {
+            Some((what, count, room)) => Err(self.error(1, format!("found {count} {what}, expected {} to {}", room.start(), room.end()))),
+            None => Ok(()),
+        }
+    }
+
+    /// An error has the line of the words that are wrong, or none if words are missing.
+    fn check_words(&self, words: &Words) -> Result<(), (Option<usize>, String)> {
+        let mut needed = vec!["start".to_owned()];
+        let mut optional = Vec::new();
+        needed.extend(self.choices.iter().filter(|_| self.choice_restarts).cloned());
+        for action in self.actions() {
+            needed.extend(action.options().iter().chain([&action.key]).cloned());
+            optional.extend(action.options().iter().map(|option| format!("wrong.{option}")));
+            for (_, mark) in &action.scenario.marks {
+                match mark {
+                    Mark::Say(key) => needed.push(key.clone()),
+                    Mark::Ask => needed.extend(["ask".to_owned(), "why".to_owned()]),
+                    _ => {}
+                }
+            }
+        }
+        let has = |key: &str| words.get(key).is_some();
+        let has_for_each_choice = |key: &str| !self.choices.is_empty() && self.choices.iter().all(|choice| has(&format!("{key}.{choice}")));
+        if let Some(key) = needed.iter().find(|key| !has(key) && !has_for_each_choice(key)) {
+            return Err((None, format!("found no `{key}` for the figure `{}`, expected a line `{key}: …`", self.name)));
+        }
+        let known = || needed.iter().chain(&optional).map(String::as_str).chain(Moment::iter().map(|moment| -> &str { moment.key() }));
+        for (key, line, text) in words.iter() {
+            let plain = key.rsplit_once('.').filter(|(_, choice)| self.choices.iter().any(|name| name == choice)).map_or(key, |(key, _)| key);
+            if known().all(|known| known != plain) {
+                let meant = nearest(plain, known()).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
+                return Err((Some(line), format!("found `{key}`, expected a key that the figure uses, or a moment{meant}")));
+            }
+            let is_said = needed.iter().any(|needed| needed == plain);
+            let allowed = Moment::iter().find(|moment| moment.key() == plain).map_or(&[][..], Moment::placeholders);
+            if is_said && Moment::iter().any(|moment| moment.key() == plain) {
+                return Err((Some(line), format!("found `{plain}`, which is the name of a moment; expected another key for a button or `say`")));
+            }
+            let text = text.text();
+            let mut placeholders = text.split('{').skip(1).map(|rest| rest.split('}').next().unwrap_or_default());
+            if let Some(name) = placeholders.find(|name| !allowed.contains(name)) {
+                let expected = if allowed.is_empty() { "no placeholder here".to_owned() } else { format!("one of `{{{}}}`", allowed.join("}`, `{")) };
+                return Err((Some(line), format!("found `{{{name}}}`, expected {expected}")));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Makes the presses of a check, each when the one before has been shown. Returns the end, and the captions on the way.
+fn play(start: &Playback, check: &Check) -> Result<(Playback, Vec<Sentences>), StoryError> {
+    let (mut playback, mut captions) = (start.clone(), Vec::new());
+    let figure = start.figure();
+    for name in &check.presses {
+        let is_switch = |broker: &&i32| {
+            let effect = if playback.lab().world().is_up(NodeId(**broker)) { "off" } else { "on" };
+            *name == format!("{effect}-{broker}")
+        };
+        let press = (figure.actions().iter().position(|action| action.key == *name).map(Press::Action))
+            .or_else(|| figure.choices.iter().position(|choice| choice == name).map(Press::Choose))
+            .or_else(|| figure.switches.iter().find(is_switch).copied().map(Press::Switch));
+        let wrong = || figure.error(check.line, format!("found `{name}`, expected a button, a choice, or a switch as `off-1` or `on-1`"));
+        let (press, commands) = (press.ok_or_else(wrong)?, playback.lab().commands().len());
+        playback.press(press)?;
+        if !matches!(press, Press::Choose(_)) {
+            if playback.lab().commands().len() == commands {
+                return Err(figure.error(check.line, format!("found `{name}`, expected the steps in their order, each once")));
+            }
+            captions.extend(playback.finish());
+        }
+    }
+    Ok((playback, captions))
+}

@@ -1,0 +1,216 @@
+//! Parses the file of a figure: a scenario that sets the cluster up, the controls, and checks.
+
+use super::StoryError;
+use crate::question::scenario::{self, Goal, Mark, Scenario};
+use crate::world::command::Command;
+use crate::world::script::{ANSWER, Script};
+use strum::{EnumString, VariantNames};
+
+/// What a figure draws in addition to clients, brokers and logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, VariantNames)]
+#[strum(serialize_all = "lowercase")]
+pub enum Detail {
+    /// The keys of as many records as fit, instead of the newest record's alone.
+    Keys,
+    Offsets,
+    /// The first consumer's position.
+    Bookmark,
+    /// How the chosen key gives a partition.
+    Hash,
+    /// The controller, from the first failure on.
+    Controller,
+    /// The controller from the start, and the heartbeats that it receives.
+    Heartbeats,
+}
+
+/// A button and what it does.
+#[derive(Clone, Debug)]
+pub struct Action {
+    /// The key of its label.
+    pub key: String,
+    /// Steps are offered once each, in order; other buttons always.
+    pub is_step: bool,
+    pub(super) scenario: Scenario,
+}
+
+/// A figure with one of its choices filled in.
+#[derive(Clone, Debug)]
+pub(super) struct Variant {
+    pub(super) setup: Script,
+    pub(super) actions: Vec<Action>,
+}
+
+/// After these presses, a command has to give a certain answer.
+#[derive(Clone, Debug)]
+pub(super) struct Check {
+    pub(super) line: usize,
+    pub(super) presses: Vec<String>,
+    pub(super) command: Command,
+    pub(super) answer: Vec<String>,
+}
+
+/// A figure's scenario and controls, which are the same in all languages.
+#[derive(Clone, Debug)]
+pub struct Figure {
+    pub name: String,
+    /// The text that it was parsed from.
+    pub source: String,
+    pub details: Vec<Detail>,
+    /// Whether each caption waits for "Next".
+    pub holds: bool,
+    /// The brokers that have a switch.
+    pub switches: Vec<i32>,
+    pub(super) switch_line: usize,
+    /// The names of the values in `{…}`; empty if there is no choice.
+    pub choices: Vec<String>,
+    /// The index of the value that is chosen at first.
+    pub first_choice: usize,
+    /// Whether the choice is part of the set-up, so that another one starts the figure anew. Otherwise it is the key to send.
+    pub choice_restarts: bool,
+    /// One for each choice, and at least one.
+    pub(super) variants: Vec<Variant>,
+    pub(super) checks: Vec<Check>,
+}
+
+/// The lines of a figure's file, sorted by what they belong to. Each text keeps its line numbers, by blank lines.
+#[derive(Default)]
+struct Sections {
+    setup: String,
+    /// The line, the key, whether it is a step, and the commands.
+    actions: Vec<(usize, String, bool, String)>,
+}
+
+impl Figure {
+    /// Parses the text of the file `NAME.txt`.
+    ///
+    /// # Errors
+    /// Names the first line that can't be parsed. Nothing is run.
+    pub fn parse(name: &str, source: &str) -> Result<Figure, StoryError> {
+        let file = format!("{name}.txt");
+        let axes = scenario::axes(source).map_err(StoryError::in_file(&file))?;
+        let mut figure = Figure {
+            name: name.to_owned(),
+            source: source.to_owned(),
+            details: Vec::new(),
+            holds: false,
+            switches: Vec::new(),
+            switch_line: 0,
+            choices: axes.first().map(|axis| axis.values.clone()).unwrap_or_default(),
+            first_choice: axes.first().map_or(0, |axis| axis.own),
+            choice_restarts: false,
+            variants: Vec::new(),
+            checks: Vec::new(),
+        };
+        if axes.len() > 1 {
+            let line = (1..).zip(source.lines()).filter(|(_, line)| line.contains('{')).last().map_or(1, |(number, _)| number);
+            return Err(figure.error(line, "found a second `{…}`, expected one choice at most"));
+        }
+        let sections = figure.read_lines(source)?;
+        figure.choice_restarts = sections.setup.lines().any(|line| !line.starts_with('#') && line.contains('{'));
+        for choice in 0..figure.choices.len().max(1) {
+            let chosen = |text: &str| scenario::with(text, &axes, [choice, 0]);
+            let setup = Script::parse(&chosen(&sections.setup)).map_err(|(line, error)| figure.error(line, error.to_string()))?;
+            let action = |(line, key, is_step, text): &(usize, String, bool, String)| {
+                let scenario = Scenario::parse_part(&chosen(text)).map_err(StoryError::in_file(&file))?;
+                if let Some((line, _)) = scenario.marks.iter().find(|(_, mark)| matches!(mark, Mark::Show(_) | Mark::Twin(_))) {
+                    return Err(figure.error(*line, "found `show`, which only questions know; expected a command, `say`, `ask` or `goal`"));
+                }
+                if scenario.script.steps.is_empty() {
+                    return Err(figure.error(*line, format!("found nothing that `{key}` does, expected indented commands below it")));
+                }
+                Ok(Action { key: key.clone(), is_step: *is_step, scenario })
+            };
+            let actions = sections.actions.iter().map(action).collect::<Result<_, _>>()?;
+            figure.variants.push(Variant { setup, actions });
+        }
+        Ok(figure)
+    }
+
+    pub fn draws(&self, detail: Detail) -> bool {
+        self.details.contains(&detail)
+    }
+
+    /// The buttons and steps, in the order of the file.
+    pub fn actions(&self) -> &[Action] {
+        &self.variants[0].actions
+    }
+
+    /// The index of the button that stands on the producer: the first one that sends.
+    pub fn send_button(&self) -> Option<usize> {
+        let sends = |action: &Action| action.scenario.script.steps.iter().any(|step| sent_by(&step.command).is_some());
+        self.actions().iter().position(|action| !action.is_step && sends(action))
+    }
+
+    pub(super) fn error(&self, line: usize, why: impl Into<String>) -> StoryError {
+        StoryError::new(&format!("{}.txt", self.name), line, why)
+    }
+
+    /// Takes in the lines that only figures know, and returns the others.
+    fn read_lines(&mut self, source: &str) -> Result<Sections, StoryError> {
+        let mut sections = Sections::default();
+        let mut lines = (1..).zip(source.lines()).peekable();
+        while let Some((number, line)) = lines.next() {
+            let words: Vec<&str> = line.split('#').next().unwrap_or_default().split_whitespace().collect();
+            let wrong = |expected: &str| format!("found `{}`, expected {expected}", line.trim());
+            match words[..] {
+                ["draw", ref details @ ..] => {
+                    let details: Result<Vec<Detail>, _> = details.iter().map(|detail| detail.parse()).collect();
+                    let expected = format!("some of `{}`", Detail::VARIANTS.join("`, `"));
+                    self.details.extend(details.map_err(|_| self.error(number, wrong(&expected)))?);
+                }
+                ["hold"] => self.holds = true,
+                ["switch", ref brokers @ ..] => {
+                    let brokers: Result<Vec<i32>, _> = brokers.iter().map(|broker| broker.parse()).collect();
+                    self.switch_line = number;
+                    self.switches = brokers.map_err(|_| self.error(number, wrong("the numbers of brokers, as `switch 1 2`")))?;
+                }
+                ["choice", ref names @ ..] if names.len() == self.choices.len() => {
+                    self.choices = names.iter().map(|name| (*name).to_owned()).collect();
+                }
+                ["choice", ..] => return Err(self.error(number, wrong("one name for each value in `{…}`"))),
+                [kind @ ("button" | "step"), key] if sections.actions.iter().all(|(_, other, ..)| other != key) => {
+                    let mut text = "\n".repeat(number);
+                    while let Some((_, line)) = lines.next_if(|(_, line)| line.is_empty() || line.starts_with([' ', '\t'])) {
+                        text.extend([line.trim_start(), "\n"]);
+                    }
+                    sections.actions.push((number, key.to_owned(), kind == "step", text));
+                }
+                ["button" | "step", ..] => return Err(self.error(number, wrong("one key that no other button has"))),
+                ["check", ..] => {
+                    let expected = format!("`check PRESS…: COMMAND`, then `{ANSWER}` and the command's answer");
+                    let parts = line.split_once(':').filter(|_| lines.next_if(|(_, line)| line.trim_end() == ANSWER).is_some());
+                    let (presses, command) = parts.ok_or_else(|| self.error(number, wrong(&expected)))?;
+                    let command = Command::parse(command.trim()).map_err(|error| self.error(number, error.to_string()))?;
+                    let presses = presses.split_whitespace().skip(1).map(str::to_owned).collect();
+                    let answer = std::iter::from_fn(|| lines.next_if(|(_, line)| !line.trim().is_empty()));
+                    let answer = answer.map(|(_, line)| line.trim_end().to_owned()).collect();
+                    self.checks.push(Check { line: number, presses, command, answer });
+                }
+                _ => {
+                    let missing = number - 1 - sections.setup.lines().count();
+                    sections.setup.extend(["\n".repeat(missing).as_str(), line, "\n"]);
+                }
+            }
+        }
+        Ok(sections)
+    }
+}
+
+impl Action {
+    /// The answers that it offers, if it asks a question.
+    pub fn options(&self) -> &[String] {
+        &self.scenario.options
+    }
+
+    pub(super) fn goals(&self) -> impl Iterator<Item = (usize, &Goal)> {
+        self.scenario.marks.iter().filter_map(|(line, mark)| if let Mark::Goal(goal) = mark { Some((*line, goal)) } else { None })
+    }
+}
+
+/// What a command sends, if anything.
+pub(super) fn sent_by(command: &Command) -> Option<&crate::world::command::Send> {
+    match command {
+        Command::Send { send, .. } | Command::Produce { send, .. } => Some(send),
+        _ => None,
+    }
+}

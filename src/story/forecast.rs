@@ -1,0 +1,353 @@
+//! Runs a fork of a figure's run, to learn which [`Moment`]s will occur if the visitor does nothing more.
+
+use super::caption::{Moment, Subject};
+use crate::kafka::broker::BrokerState;
+use crate::kafka::fact::Fact;
+use crate::kafka::metadata::registration::PartitionRegistration;
+use crate::kafka::record::{RecordId, TopicPartition, is_internal};
+use crate::lab::Lab;
+use crate::sim::{Micros, NodeId, SECOND};
+use crate::world::World;
+use crate::world::fate::{Answer, OffsetAndEpoch, Sent};
+use crate::world::trace::Entry;
+use std::ops::Range;
+use std::rc::Rc;
+
+/// The fork gives up when nothing has happened for this long. A broker's session takes 9 s to expire.
+const HORIZON: Micros = 15 * SECOND;
+
+/// What the visitor did last, which decides what the captions are about.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Focus {
+    /// The records of the last press that sent any.
+    pub(super) records: Vec<RecordId>,
+    /// The key of the last of them.
+    pub(super) key: Option<Rc<str>>,
+    /// The broker that was switched last.
+    pub(super) broker: Option<i32>,
+    /// Whether the last press sent nothing. The record is then told again only after the cluster has reacted to that press.
+    pub(super) is_record_older: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Event {
+    /// The record has come this far.
+    Arrival(Moment, Subject),
+    /// Something has happened, and stays true.
+    Change(Moment, Subject),
+    /// What holds from here on, the most important first. It is repeated behind every other event.
+    State(Vec<(Moment, Subject)>),
+}
+
+/// What a fork found.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Forecast {
+    pub(super) events: Vec<(Micros, Event)>,
+    /// The flights of the messages that bring any record further.
+    pub(super) flights: Vec<Range<Micros>>,
+    /// When the controller will fence a broker that is off.
+    pub(super) fencings: Vec<(Micros, i32)>,
+}
+
+/// The partitions of a figure's topic, as the controller has them.
+pub(super) fn partitions(world: &World) -> impl Iterator<Item = (TopicPartition, &PartitionRegistration)> {
+    let topics = world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name));
+    topics.flat_map(|(name, topic)| (0..).zip(&topic.partitions).map(move |(number, state)| (TopicPartition::new(name, number), &**state)))
+}
+
+fn is_off(world: &World, broker: i32) -> bool {
+    !world.is_up(NodeId(broker))
+}
+
+fn is_fenced(world: &World, broker: i32) -> bool {
+    world.metadata().and_then(|image| image.brokers.get(&broker)).is_none_or(|registration| registration.fenced)
+}
+
+fn is_running(world: &World, broker: i32) -> bool {
+    !is_off(world, broker) && world.brokers.get(&broker).is_some_and(|process| process.state == BrokerState::Running)
+}
+
+fn is_synced(world: &World, broker: i32) -> bool {
+    let is_in_isr = |(_, state): (_, &PartitionRegistration)| !state.replicas.contains(&broker) || state.isr.contains(&broker);
+    is_running(world, broker) && partitions(world).all(is_in_isr)
+}
+
+/// What the ledger knows of a record; `None` while it has no partition.
+pub(super) fn sent(world: &World, record: RecordId) -> Option<&Sent> {
+    world.ledger.sends(NodeId(record.producer)).rfind(|sent| sent.record == record)
+}
+
+/// Whether every consumer of a partition has read up to `end`.
+fn is_read(world: &World, partition: &TopicPartition, end: i64) -> bool {
+    let mut positions = world.consumers().flat_map(|(_, consumer)| consumer.client.positions());
+    positions.all(|(of, position)| of != partition || position.known().is_some_and(|next| next >= end))
+}
+
+/// Whether nothing is left to happen.
+fn is_settled(world: &World) -> bool {
+    let is_idle = |broker: &i32| if is_off(world, *broker) { is_fenced(world, *broker) } else { is_synced(world, *broker) };
+    let is_consumed = |(partition, state): (TopicPartition, &PartitionRegistration)| {
+        let leader = world.brokers.get(&state.leader).and_then(|leader| leader.replicas.get(&partition));
+        leader.is_none_or(|replica| is_read(world, &partition, replica.log.end_offset()))
+    };
+    world.producers().all(|(_, producer)| producer.client.pending_records() == 0)
+        && world.brokers.keys().all(is_idle)
+        && partitions(world).all(is_consumed)
+}
+
+/// Whether a fact brings a record further.
+fn is_progress(fact: &Fact) -> bool {
+    use Fact::{Appended, HighWatermarkAdvanced, RecordAcknowledged, RecordsRead, Replicated};
+    matches!(fact, Appended { .. } | Replicated { .. } | HighWatermarkAdvanced { .. } | RecordAcknowledged { .. } | RecordsRead { .. })
+        && !fact.is_internal()
+}
+
+/// Runs a fork from the playhead of `lab` until nothing is left to happen, and at least until `script_end`.
+pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast {
+    let mut lab = lab.clone();
+    let mut observer = Observer::new(&lab, focus);
+    let mut forecast = Forecast::default();
+    let mut last_news = script_end.max(lab.now());
+    let mut next_fact = lab.facts().end();
+    let mut has_refusal = false;
+    let mut now = lab.now();
+    loop {
+        let arriving = lab.world().network.flights().filter(|flight| flight.arrives_at == now);
+        let departure = arriving.map(|flight| flight.sent_at).min();
+        lab.advance_to(now, usize::MAX);
+        let facts: Vec<&Entry> = lab.facts().since(next_fact).map(|(_, entry)| &**entry).collect();
+        next_fact = lab.facts().end();
+        let world = lab.world();
+
+        // One refusal is worth seeing; the retries are not.
+        let is_first_refusal = !has_refusal && facts.iter().any(|entry| matches!(entry.fact, Fact::ProduceRefused { .. }));
+        has_refusal |= is_first_refusal;
+        if is_first_refusal || facts.iter().any(|entry| is_progress(&entry.fact)) {
+            forecast.flights.push(departure.unwrap_or(now)..now);
+            last_news = last_news.max(now);
+        }
+        for entry in &facts {
+            if let Fact::BrokerFenced { broker, .. } = entry.fact
+                && is_off(world, broker)
+            {
+                forecast.fencings.push((now, broker));
+            }
+        }
+        // Nearly every change states a fact. The first instant is always looked at, since the press itself may state none.
+        if !facts.is_empty() || forecast.events.is_empty() {
+            let events = observer.observe(world, &facts);
+            if !events.is_empty() {
+                last_news = last_news.max(now);
+            }
+            forecast.events.extend(events.into_iter().map(|event| (now, event)));
+            if now >= script_end && is_settled(world) {
+                return forecast;
+            }
+        }
+        match lab.next_at() {
+            Some(next) if next <= last_news + HORIZON && (next <= script_end || now > script_end || !is_settled(lab.world())) => now = next,
+            _ => return forecast,
+        }
+    }
+}
+
+/// Recognises moments, instant by instant.
+struct Observer<'a> {
+    focus: &'a Focus,
+    /// Whether the record is left untold for now.
+    is_muted: bool,
+    has_failed: bool,
+    /// How far the record has come, and where it was appended.
+    reached: Option<(Moment, Option<OffsetAndEpoch>)>,
+    /// Whether it has been told where several records went.
+    is_spread_told: bool,
+    /// The brokers that have not been in sync since they were last off.
+    unsynced: Vec<i32>,
+    state: Option<Vec<(Moment, Subject)>>,
+}
+
+impl<'a> Observer<'a> {
+    fn new(lab: &Lab, focus: &'a Focus) -> Observer<'a> {
+        let world = lab.world();
+        let is_failure = |entry: &Rc<Entry>| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(&record) == focus.records.last());
+        let mut observer = Observer {
+            focus,
+            is_muted: focus.is_record_older,
+            has_failed: lab.facts().latest().any(is_failure),
+            reached: None,
+            is_spread_told: focus.is_record_older,
+            unsynced: world.brokers.keys().copied().filter(|broker| !is_synced(world, *broker)).collect(),
+            state: None,
+        };
+        if focus.is_record_older {
+            observer.arrival(world);
+        }
+        observer
+    }
+
+    /// The events of an instant, given the world at its end and its facts.
+    fn observe(&mut self, world: &World, facts: &[&Entry]) -> Vec<Event> {
+        let mut events = self.changes(world, facts);
+        self.is_muted &= events.is_empty();
+        let is_failure = |entry: &&Entry| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(record) == self.record());
+        if facts.iter().any(is_failure) {
+            self.has_failed = true;
+            events.push(Event::Change(Moment::Failed, self.subject()));
+        }
+        let arrival = self.arrival(world);
+        events.extend(arrival.filter(|_| !self.is_muted));
+        events.extend(self.spread(world));
+        let state = self.state(world);
+        if !events.is_empty() || self.state.as_ref() != Some(&state) {
+            events.push(Event::State(state.clone()));
+            self.state = Some(state);
+        }
+        events
+    }
+
+    /// The record whose way is told. Of several records of one press, only their partitions are told.
+    fn record(&self) -> Option<RecordId> {
+        if let [record] = self.focus.records[..] { Some(record) } else { None }
+    }
+
+    fn subject(&self) -> Subject {
+        Subject { record: self.record(), key: self.focus.key.clone(), ..Subject::default() }
+    }
+
+    /// Elections, fenced brokers, and brokers that are back.
+    fn changes(&mut self, world: &World, facts: &[&Entry]) -> Vec<Event> {
+        let of_broker = |moment, broker| Event::Change(moment, Subject { broker: Some(broker), ..Subject::default() });
+        let elections = facts.iter().filter_map(|entry| match &entry.fact {
+            Fact::LeaderElected { partition, from, to, .. } if from != to && !entry.fact.is_internal() => Some((partition, *from, *to)),
+            _ => None,
+        });
+        let own = self.focus.records.last().and_then(|record| sent(world, *record)).map(|sent| &sent.partition);
+        // The controller may elect a broker that is off, as long as it doesn't know that.
+        let takeovers = elections.clone().filter(|(_, _, to)| is_running(world, *to) || was_unfenced(facts, *to));
+        let mut events = Vec::new();
+        if let Some((partition, _, to)) = takeovers.min_by_key(|(partition, ..)| Some(*partition) != own) {
+            let subject = Subject { partition: Some(partition.partition), broker: Some(to), ..Subject::default() };
+            events.push(Event::Change(Moment::Elected, subject));
+        }
+        for entry in facts {
+            if let Fact::BrokerFenced { broker, .. } = entry.fact
+                && is_off(world, broker)
+                && elections.clone().next().is_none()
+            {
+                events.push(of_broker(Moment::Fenced, broker));
+            }
+        }
+        for broker in world.brokers.keys().copied() {
+            if !is_running(world, broker) && !self.unsynced.contains(&broker) {
+                self.unsynced.push(broker);
+            }
+        }
+        events.extend(self.unsynced.extract_if(.., |broker| is_synced(world, *broker)).map(|broker| of_broker(Moment::Synced, broker)));
+        events
+    }
+
+    /// The record's furthest moment, if that is news.
+    fn arrival(&mut self, world: &World) -> Option<Event> {
+        let sent = sent(world, self.record().filter(|_| !self.has_failed)?)?;
+        let state = world.metadata()?.partition(&sent.partition)?;
+        let has_it = |broker: &i32| {
+            let log = world.brokers.get(broker).and_then(|broker| broker.log(&sent.partition));
+            let is_at = |at: OffsetAndEpoch| log.is_some_and(|log| at.offset < log.end_offset() && log.epochs.epoch_for_offset(at.offset) == Some(at.epoch));
+            sent.appended.is_some_and(is_at)
+        };
+        let mut followers = state.replicas.iter().filter(|id| **id != state.leader && !is_fenced(world, **id)).peekable();
+        let moment = match sent.appended {
+            None => Moment::Sent,
+            // After an election the producer sends it again.
+            Some(_) if !has_it(&state.leader) || !is_running(world, state.leader) => return None,
+            Some(at) if world.ledger.is_committed(&sent.partition, at) => {
+                let is_delivered = matches!(sent.answer, Answer::Acknowledged(_) | Answer::Unasked) && is_read(world, &sent.partition, at.offset + 1);
+                if is_delivered { Moment::Delivered } else { Moment::Committed }
+            }
+            Some(_) if followers.peek().is_some() && followers.all(|id| is_running(world, *id) && has_it(id)) => Moment::Copied,
+            Some(_) => Moment::Appended,
+        };
+        let before = self.reached.filter(|(_, at)| *at == sent.appended).map(|(moment, _)| moment);
+        if before >= Some(moment) {
+            return None;
+        }
+        self.reached = Some((moment, sent.appended));
+        // A single replica commits a record by appending it.
+        let moment = if before.is_none() && moment == Moment::Committed { Moment::Appended } else { moment };
+        let (partition, offset) = (Some(sent.partition.partition), sent.appended.map(|at| at.offset));
+        Some(Event::Arrival(moment, Subject { partition, offset, broker: offset.and(Some(state.leader)), ..self.subject() }))
+    }
+
+    /// Where several records went, once all have their acks.
+    fn spread(&mut self, world: &World) -> Option<Event> {
+        let records = &self.focus.records;
+        if self.is_spread_told || records.len() < 2 {
+            return None;
+        }
+        let stored = |record: &RecordId| sent(world, *record).filter(|sent| matches!(sent.answer, Answer::Acknowledged(_)));
+        let mut partitions: Vec<i32> = records.iter().map(|record| Some(stored(record)?.partition.partition)).collect::<Option<_>>()?;
+        partitions.sort();
+        partitions.dedup();
+        self.is_spread_told = true;
+        Some(match partitions[..] {
+            [partition] => Event::Change(Moment::Together, Subject { partition: Some(partition), ..Subject::default() }),
+            _ if partitions.len() == records.len() => Event::Change(Moment::Apart, Subject::default()),
+            _ => Event::Change(Moment::Split, Subject::default()),
+        })
+    }
+
+    /// What holds now, the most important first.
+    fn state(&self, world: &World) -> Vec<(Moment, Subject)> {
+        let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
+        brokers.sort_by_cached_key(|broker| Some(*broker) != self.focus.broker);
+        let of = |moment: Moment, holds: &dyn Fn(i32) -> bool| {
+            let broker = brokers.iter().copied().find(|broker| holds(*broker))?;
+            Some((moment, Subject { broker: Some(broker), ..Subject::default() }))
+        };
+        let is_booting = |broker| !is_off(world, broker) && !is_running(world, broker);
+        let is_switched = |broker| self.is_muted && Some(broker) == self.focus.broker;
+        let offline = partitions(world).find(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
+        let offline = offline.map(|(partition, _)| (Moment::Offline, Subject { partition: Some(partition.partition), ..Subject::default() }));
+        let states = [
+            self.obstacle(world).filter(|_| !self.is_muted),
+            of(Moment::Starting, &|broker| is_switched(broker) && is_booting(broker)),
+            of(Moment::Silent, &|broker| is_off(world, broker) && !is_fenced(world, broker)),
+            of(Moment::Starting, &is_booting),
+            offline,
+            of(Moment::Starting, &|broker| !is_off(world, broker) && self.unsynced.contains(&broker)),
+            of(Moment::Down, &|broker| is_switched(broker) && is_off(world, broker) && is_fenced(world, broker)),
+        ];
+        states.into_iter().flatten().collect()
+    }
+
+    /// Why the record has no ack, if that is because of a broker.
+    fn obstacle(&self, world: &World) -> Option<(Moment, Subject)> {
+        let sent = sent(world, self.record().filter(|_| !self.has_failed)?);
+        if sent.is_some_and(Sent::is_answered) {
+            return None;
+        }
+        let subject = Subject { partition: sent.map(|sent| sent.partition.partition), ..self.subject() };
+        let (moment, needed) = match sent.and_then(|sent| Some((&sent.partition, world.metadata()?.partition(&sent.partition)?))) {
+            // The producer needs any broker, to ask it for the partitions.
+            None if world.brokers.keys().any(|broker| is_running(world, *broker)) => return None,
+            None => (Moment::Waiting, world.brokers.keys().copied().collect()),
+            Some((_, state)) if state.leader < 0 => (Moment::Waiting, state.replicas.clone()),
+            Some((_, state)) if !is_running(world, state.leader) => (Moment::Waiting, vec![state.leader]),
+            Some(_) if world.producers().any(|(_, producer)| producer.client.config().acks != -1) => return None,
+            Some((partition, state)) if (state.isr.len() as i32) < world.min_insync_replicas(&partition.topic).min(state.replicas.len() as i32) => {
+                (Moment::Refused, state.replicas.clone())
+            }
+            Some((_, state)) => (Moment::Waiting, state.isr.clone()),
+        };
+        let starting = needed.iter().copied().find(|broker| !is_off(world, *broker) && !is_running(world, *broker));
+        match starting {
+            Some(broker) => Some((Moment::Delayed, Subject { broker: Some(broker), ..subject })),
+            None => needed.iter().any(|broker| is_off(world, *broker)).then_some((moment, subject)),
+        }
+    }
+}
+
+/// Whether the controller has just unfenced a broker, which learns of that a moment later.
+fn was_unfenced(facts: &[&Entry], id: i32) -> bool {
+    facts.iter().any(|entry| matches!(entry.fact, Fact::BrokerUnfenced { broker } if broker == id))
+}

@@ -1,0 +1,52 @@
+//! Stories: articles whose figures are runs of the simulation. The front page is one; `www/stories/README.md` says how to write another.
+//!
+//! A press on a [`Figure`] gives commands to its run. `forecast` then runs a fork to learn what will happen, `plan` turns that into captions and
+//! speeds, and [`Playback`] shows them. `picture` reads what is drawn at the playhead.
+
+#[cfg(not(target_arch = "wasm32"))]
+pub mod article;
+mod caption;
+mod check;
+mod figure;
+mod forecast;
+pub mod picture;
+mod plan;
+mod playback;
+
+pub use caption::{Caption, Moment, Sentences, Subject};
+pub use check::transcript;
+pub use figure::{Action, Detail, Figure};
+pub use playback::{Control, Playback, Press, Quiz};
+
+use crate::question::QuestionError;
+use std::fmt;
+
+/// A mistake in a story.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoryError {
+    /// The file's name within the story's folder.
+    pub file: String,
+    /// From 1.
+    pub line: usize,
+    /// What was found, and what was expected.
+    pub why: String,
+}
+
+impl StoryError {
+    fn new(file: &str, line: usize, why: impl Into<String>) -> StoryError {
+        StoryError { file: file.to_owned(), line, why: why.into() }
+    }
+
+    /// Stories use the parsers of questions.
+    fn in_file(file: &str) -> impl Fn(QuestionError) -> StoryError {
+        move |error| StoryError::new(file, error.line, error.why)
+    }
+}
+
+impl fmt::Display for StoryError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}: {}", self.file, self.line, self.why)
+    }
+}
+
+impl std::error::Error for StoryError {}

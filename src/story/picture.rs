@@ -1,0 +1,196 @@
+//! Reads what a figure draws at its playhead: the lab's view of the cluster, and the few things that only figures show.
+
+use super::caption::{Caption, Moment};
+use super::figure::Detail;
+use super::forecast::sent;
+use super::plan::Motion;
+use super::playback::Playback;
+use crate::kafka::protocol::Request;
+use crate::kafka::record::is_internal;
+use crate::scene::flight::{FlightView, Payload, flights};
+use crate::scene::read::{ViewOptions, view};
+use crate::scene::view::{CellMark, CellView, ClusterView, PartitionView};
+use crate::sim::{Micros, NodeId, SECOND};
+use crate::world::World;
+use crate::world::fate::Answer;
+use std::rc::Rc;
+
+/// More records than fit into any replica of a figure.
+const SLOTS: usize = 9;
+/// More records than fit on a consumer's card.
+const MAX_READS: usize = 4;
+
+/// A record's key; `None` if it has none.
+pub type Key = Option<Rc<str>>;
+
+/// What the producer knows of the visitor's last record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// It has no ack yet.
+    Waiting,
+    Stored,
+    Failed,
+}
+
+/// Everything in a figure that does not fly.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Picture {
+    /// A record that was truncated after its ack stays in its old place, marked as [`CellMark::Truncated`].
+    pub cluster: ClusterView,
+    /// The partition that the caption is about.
+    pub lane: Option<i32>,
+    /// The visitor's last record.
+    pub last_record: Option<(Key, Status)>,
+    /// The last records that each consumer has read from the partitions that it has now, oldest first.
+    pub reads: Vec<(NodeId, Vec<Key>)>,
+    pub has_controller: bool,
+    /// The broker that the controller waits for, and for how many more seconds.
+    pub countdown: Option<(i32, i64)>,
+    /// The partition whose election the caption tells, with its old and its new leader.
+    pub election: Option<(i32, i32, i32)>,
+}
+
+/// What a message in flight carries.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Load {
+    /// Records of a partition. `offset` is the first one's; only a leader knows it.
+    Records { partition: i32, offset: Option<i64>, keys: Vec<Key>, is_committed: bool },
+    /// A follower asks for what comes after the records that it has just copied.
+    Fetch { partition: i32 },
+    Ack,
+    Refusal,
+}
+
+/// A message in flight.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Token {
+    pub from: NodeId,
+    pub to: NodeId,
+    pub load: Load,
+    /// The share of its way that it has covered, in millionths.
+    pub progress: i64,
+}
+
+impl Playback {
+    pub fn picture(&self) -> Picture {
+        let world = self.lab().world();
+        let mut cluster = view(world, &self.memory, &ViewOptions { slots: SLOTS, ..ViewOptions::default() });
+        self.mark_lost_record(&mut cluster);
+        let (moment, lane) = match self.caption() {
+            Caption::Moment(moment, subject) => (Some(*moment), subject.partition),
+            _ => (None, None),
+        };
+        let election = self.memory.moves().rfind(|moved| !is_internal(&moved.partition.topic) && Some(moved.partition.partition) == lane);
+        let seconds = |at: Micros| (at - world.now + SECOND - 1) / SECOND;
+        let draws = |detail| self.figure().draws(detail);
+        Picture {
+            lane,
+            last_record: self.last_record(),
+            reads: cluster.consumers().map(|consumer| (consumer.node, reads(world, consumer.node))).collect(),
+            has_controller: draws(Detail::Heartbeats) || draws(Detail::Controller) && self.has_had_failure,
+            // A countdown would give the answer to a question away.
+            countdown: self.plan.next_fencing(world.now).filter(|_| *self.caption() != Caption::Ask).map(|(at, broker)| (broker, seconds(at))),
+            election: election.filter(|_| moment == Some(Moment::Elected)).map(|moved| (moved.partition.partition, moved.from, moved.to)),
+            cluster,
+        }
+    }
+
+    /// The messages that carry or confirm records. While time runs too fast to see them, there are none.
+    pub fn tokens(&self, picture: &Picture) -> Vec<Token> {
+        let world = self.lab().world();
+        if self.motion() != Some(Motion::Flights) {
+            return Vec::new();
+        }
+        let mut tokens = Vec::new();
+        for flight in flights(world).iter().filter(|flight| !flight.held && flight.sent_at < world.now) {
+            let (from, to, progress) = (flight.from, flight.to, flight.progress(world.now));
+            tokens.extend(loads(world, &picture.cluster, flight).into_iter().map(|load| Token { from, to, load, progress }));
+        }
+        tokens
+    }
+
+    fn last_record(&self) -> Option<(Key, Status)> {
+        let world = self.lab().world();
+        let [record] = self.focus.records[..] else { return None };
+        let producer = &world.producer(NodeId(record.producer))?.client;
+        let status = match sent(world, record).map(|sent| &sent.answer) {
+            _ if producer.next_record() <= record => return None,
+            Some(Answer::Acknowledged(_)) => Status::Stored,
+            Some(Answer::Unasked) => return None,
+            Some(Answer::Failed { .. }) => Status::Failed,
+            // A record fails without a partition if no broker answers.
+            None if producer.waits_for_metadata_since().is_none() => Status::Failed,
+            _ => Status::Waiting,
+        };
+        Some((self.focus.key.clone(), status))
+    }
+
+    /// The lab shows any truncation for a second. A figure shows the visitor's own lost record, for good.
+    fn mark_lost_record(&self, cluster: &mut ClusterView) {
+        let world = self.lab().world();
+        let last = self.focus.records.last().and_then(|record| sent(world, *record));
+        let lost = last.and_then(|sent| match sent.answer {
+            Answer::Acknowledged(Some(at)) if world.ledger.fate(&sent.partition, at).lost => Some((sent, at)),
+            _ => None,
+        });
+        for log in cluster.topics.iter_mut().flat_map(|topic| &mut topic.partitions).flat_map(|partition| &mut partition.logs) {
+            let log = Rc::make_mut(log);
+            log.cells.retain(|cell| cell.mark.is_none());
+            let Some((sent, at)) = lost.filter(|(sent, at)| sent.partition == log.partition && at.offset >= log.end_offset) else { continue };
+            if self.memory.cut(log.broker, &log.partition).is_some_and(|cut| (cut.to..cut.from).contains(&at.offset)) {
+                log.cells.push(CellView {
+                    offset: at.offset,
+                    leader_epoch: at.epoch,
+                    record: Some(sent.record),
+                    key: self.focus.key.clone(),
+                    value: None,
+                    kind: crate::kafka::record::BatchKind::Data,
+                    pending: false,
+                    is_yours: true,
+                    mark: Some(CellMark::Truncated),
+                });
+            }
+        }
+    }
+}
+
+fn reads(world: &World, consumer: NodeId) -> Vec<Key> {
+    let Some(client) = world.consumer(consumer).map(|consumer| &consumer.client) else { return Vec::new() };
+    let own = client.received().kept().filter(|read| client.positions().any(|(partition, _)| *partition == read.partition));
+    let mut keys: Vec<Key> = own.map(|read| read.record.key.clone()).collect();
+    keys.split_off(keys.len().saturating_sub(MAX_READS))
+}
+
+fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Load> {
+    match &flight.payload {
+        Payload::Produce(_) => {
+            let request = world.messages().find(|(message, ..)| message.id == flight.id).map(|(_, request, _)| request);
+            let Some(Request::Produce { batches, .. }) = request else { return Vec::new() };
+            let loads = batches.iter().map(|(partition, batch)| {
+                let keys = batch.iter().map(|(_, record)| record.key.clone()).collect();
+                Load::Records { partition: partition.partition, offset: None, keys, is_committed: false }
+            });
+            loads.collect()
+        }
+        Payload::FetchResponse(spans) => {
+            let loads = spans.iter().filter_map(|span| {
+                let log = cluster.partition(&span.partition)?.log_on(flight.from.0)?;
+                let first = span.offset?;
+                let cells = log.cells.iter().filter(|cell| (first..first + span.records).contains(&cell.offset));
+                let (offset, keys) = (cells.clone().next().map(|cell| cell.offset), cells.map(|cell| cell.key.clone()).collect());
+                Some(Load::Records { partition: span.partition.partition, offset: offset.or(span.offset), keys, is_committed: span.committed })
+            });
+            loads.collect()
+        }
+        Payload::Fetch { advances: true } => {
+            let is_confirmed = |partition: &&PartitionView| {
+                let logs = partition.log_on(flight.from.0).zip(partition.log_on(flight.to.0)).filter(|_| partition.leader == Some(flight.to.0));
+                logs.is_some_and(|(follower, leader)| follower.end_offset > leader.high_watermark)
+            };
+            cluster.partitions().filter(is_confirmed).map(|partition| Load::Fetch { partition: partition.partition.partition }).collect()
+        }
+        Payload::ProduceResponse { error: false } => vec![Load::Ack],
+        Payload::ProduceResponse { error: true } => vec![Load::Refusal],
+        _ => Vec::new(),
+    }
+}

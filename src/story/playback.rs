@@ -1,0 +1,457 @@
+//! Plays a figure: takes presses, and lets time run while there is something to tell.
+
+use super::StoryError;
+use super::caption::{Caption, Moment, Sentences, lookup};
+use super::figure::{Action, Detail, Figure, sent_by};
+use super::forecast::{Focus, forecast};
+use super::plan::{Beat, Motion, Plan, Script};
+use crate::kafka::record::RecordId;
+use crate::lab::player::Player;
+use crate::lab::runner::Runner;
+use crate::lab::{Lab, link};
+use crate::question::Words;
+use crate::question::scenario::Mark;
+use crate::scene::memory::Memory;
+use crate::scene::pacer::Pacer;
+use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::text::{Lang, reading_time};
+use crate::world::World;
+use crate::world::command::Command;
+use std::rc::Rc;
+
+/// The most steps that the set-up or a button may take.
+pub(super) const MAX_STEPS: u64 = 200_000;
+/// Without motion, a message is shown this long before it arrives: about halfway.
+const HALFWAY: Micros = 3 * MILLISECOND / 2;
+
+/// What a visitor can do with a figure. Presses that make no sense at the moment are ignored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Press {
+    /// A button or step, by its index in [`Figure::actions`].
+    Action(usize),
+    /// Switches a broker off or on.
+    Switch(i32),
+    /// Picks one of [`Figure::choices`].
+    Choose(usize),
+    /// Picks one of [`Quiz::options`].
+    Answer(usize),
+    Next,
+    Back,
+    /// Pauses, or goes on.
+    Pause,
+    /// Ends the controller's countdown.
+    Skip,
+    Restart,
+}
+
+/// The control that leads on from the present instant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Control {
+    Pause,
+    Resume,
+    Skip,
+    Next,
+    /// The next step, by its index in [`Figure::actions`].
+    Step(usize),
+}
+
+/// A question that a figure has asked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Quiz {
+    /// The keys of the answers.
+    pub options: Vec<String>,
+    pub guess: Option<usize>,
+    /// The answer that the run has shown to be right; `None` until it has.
+    pub right: Option<usize>,
+}
+
+/// A figure with its run.
+#[derive(Clone, Debug)]
+pub struct Playback {
+    figure: Rc<Figure>,
+    words: Rc<Words>,
+    lang: Lang,
+    longest_caption: Sentences,
+    /// The visitor prefers no motion: every caption waits for "Next", and the picture jumps.
+    pub is_still: bool,
+    choice: usize,
+    player: Player,
+    pub(super) memory: Memory,
+    pub(super) focus: Focus,
+    /// How often each action was pressed.
+    presses: Vec<usize>,
+    pub(super) plan: Plan,
+    /// Where the commands of the last press end.
+    script_end: Micros,
+    /// The index of the present caption in the plan.
+    beat: usize,
+    pacer: Pacer<usize>,
+    /// The question, with the answer that will prove right.
+    quiz: Option<Quiz>,
+    /// Whether a broker has been off.
+    pub(super) has_had_failure: bool,
+}
+
+impl Playback {
+    /// Sets the figure's cluster up. Time stands still until the first press.
+    ///
+    /// # Errors
+    /// Names the line of the set-up that the cluster refused.
+    pub fn new(figure: Rc<Figure>, words: Rc<Words>, lang: Lang) -> Result<Playback, StoryError> {
+        let choice = figure.first_choice;
+        Playback::with_choice(figure, words, lang, choice)
+    }
+
+    pub(super) fn with_choice(figure: Rc<Figure>, words: Rc<Words>, lang: Lang, choice: usize) -> Result<Playback, StoryError> {
+        let setup = &figure.variants[choice].setup;
+        let mut runner = Runner::new(Lab::of(World::without_loader()), MAX_STEPS);
+        runner.run(setup).map_err(|(line, error)| figure.error(line, error.to_string()))?;
+        let mut player = Player::of(runner.target);
+        player.lab.opened(setup.opening());
+        player.playing = true;
+        let now = player.lab.now();
+        let mut playback = Playback {
+            presses: vec![0; figure.actions().len()],
+            longest_caption: words.iter().map(|(.., text)| text.markdown()).max_by_key(String::len).map(|text| Sentences::split(&text)).unwrap_or_default(),
+            figure,
+            words,
+            lang,
+            is_still: false,
+            choice,
+            player,
+            memory: Memory::default(),
+            focus: Focus::default(),
+            plan: Plan::start(now),
+            script_end: now,
+            beat: 0,
+            pacer: Pacer::default(),
+            quiz: None,
+            has_had_failure: false,
+        };
+        playback.follow();
+        Ok(playback)
+    }
+
+    // ---- getters
+
+    pub fn figure(&self) -> &Rc<Figure> {
+        &self.figure
+    }
+
+    pub fn words(&self) -> &Rc<Words> {
+        &self.words
+    }
+
+    pub fn lang(&self) -> Lang {
+        self.lang
+    }
+
+    pub fn lab(&self) -> &Lab {
+        &self.player.lab
+    }
+
+    /// An index of [`Figure::choices`].
+    pub fn choice(&self) -> usize {
+        self.choice
+    }
+
+    pub fn caption(&self) -> &Caption {
+        &self.present().caption
+    }
+
+    pub fn sentences(&self) -> Sentences {
+        self.caption().sentences(&self.words, self.choice_name())
+    }
+
+    /// The figure's longest text, with its placeholders.
+    pub fn longest_caption(&self) -> &Sentences {
+        &self.longest_caption
+    }
+
+    /// The number of the present caption, from 1, and how many follow from the last press.
+    pub fn progress(&self) -> (usize, usize) {
+        (self.beat + 1, self.plan.beats.len())
+    }
+
+    /// Whether the visitor has changed the run.
+    pub fn is_touched(&self) -> bool {
+        self.lab().commands().len() > self.lab().opening()
+    }
+
+    /// Whether everything that follows from the last press has been shown.
+    pub fn is_finished(&self) -> bool {
+        self.beat + 1 == self.plan.beats.len() && self.lab().now() >= self.plan.end
+    }
+
+    /// Whether [`Playback::frame`] would change anything.
+    pub fn needs_frames(&self) -> bool {
+        let is_waiting = self.waits_for_press() && self.pacer.limit(self.present().until).is_some_and(|limit| self.lab().now() >= limit);
+        self.player.playing && !self.is_still && !self.is_finished() && !is_waiting
+    }
+
+    pub fn control(&self) -> Option<Control> {
+        if self.is_finished() {
+            let is_next = |(action, presses): (&Action, &usize)| action.is_step && *presses == 0;
+            return self.figure.actions().iter().zip(&self.presses).position(is_next).map(Control::Step);
+        }
+        match self.motion() {
+            _ if self.is_asking() => None,
+            _ if self.holds() => (self.beat + 1 < self.plan.beats.len() || self.is_still).then_some(Control::Next),
+            _ if !self.player.playing => Some(Control::Resume),
+            Some(Motion::Countdown) => Some(Control::Skip),
+            _ => Some(Control::Pause),
+        }
+    }
+
+    /// Whether each caption waits for "Next".
+    pub fn holds(&self) -> bool {
+        self.figure.holds || self.is_still
+    }
+
+    pub fn can_go_back(&self) -> bool {
+        self.holds() && self.beat > 0 && self.plan.beats[self.beat - 1].caption != Caption::Ask
+    }
+
+    /// The question of the last press, from the instant when it is asked.
+    pub fn quiz(&self) -> Option<Quiz> {
+        let quiz = self.quiz.as_ref().filter(|quiz| quiz.guess.is_some() || self.is_asking())?;
+        Some(Quiz { right: quiz.right.filter(|_| self.is_finished()), ..quiz.clone() })
+    }
+
+    /// The fragment of a link that opens the run up to this instant in the lab.
+    pub fn link(&self, title: &str) -> String {
+        let mut lab = self.lab().clone();
+        lab.branch();
+        link::link(&lab, title, "")
+    }
+
+    pub(super) fn motion(&self) -> Option<Motion> {
+        self.plan.stretch(self.lab().now()).map(|stretch| stretch.motion)
+    }
+
+    fn present(&self) -> &Beat {
+        &self.plan.beats[self.beat]
+    }
+
+    fn choice_name(&self) -> &str {
+        self.figure.choices.get(self.choice).map_or("", String::as_str)
+    }
+
+    fn is_asking(&self) -> bool {
+        *self.caption() == Caption::Ask
+    }
+
+    fn waits_for_press(&self) -> bool {
+        self.holds() || self.is_asking()
+    }
+
+    // ---- time
+
+    /// Lets `real` microseconds pass.
+    pub fn frame(&mut self, real: Micros) {
+        if !self.needs_frames() {
+            return;
+        }
+        if !self.waits_for_press() {
+            self.pacer.elapse(real);
+        }
+        let next_from = self.plan.beats.get(self.beat + 1).map(|next| next.from);
+        if let Some(stretch) = self.plan.stretch(self.lab().now()) {
+            let limit = self.pacer.limit(self.present().until).or(next_from).unwrap_or(self.plan.end);
+            self.player.limit = Some(limit.min(stretch.until));
+            self.player.frame(real, stretch.rate);
+        }
+        if self.pacer.is_read() && next_from.is_some_and(|from| self.lab().now() >= from) {
+            self.show(self.beat + 1);
+        }
+        self.follow();
+    }
+
+    /// Shows a caption of the plan, and moves the playhead to where it belongs.
+    fn show(&mut self, beat: usize) {
+        self.beat = beat;
+        let reading_time = if *self.caption() == Caption::Blank { 1 } else { reading_time(self.lang, &self.sentences().joined()) };
+        self.pacer.show(beat, reading_time);
+        let at = if self.is_still { self.still_instant() } else { self.present().from };
+        self.player.lab.seek(at);
+    }
+
+    /// The instant that stands for the present caption if nothing may move.
+    fn still_instant(&self) -> Micros {
+        let beat = self.present();
+        match (&beat.caption, beat.arrival()) {
+            _ if self.beat + 1 == self.plan.beats.len() => self.plan.end,
+            (Caption::Moment(Moment::Appended | Moment::Copied, _), Some(arrival)) => (arrival - HALFWAY).max(beat.from),
+            (_, Some(arrival)) => arrival,
+            _ => beat.from,
+        }
+    }
+
+    /// Brings what is derived from the run to the playhead.
+    fn follow(&mut self) {
+        let lab = &self.player.lab;
+        self.memory.follow(lab.facts());
+        self.has_had_failure |= lab.world().brokers.keys().any(|broker| !lab.world().is_up(NodeId(*broker)));
+    }
+
+    // ---- presses
+
+    /// Does what the visitor asks for.
+    ///
+    /// # Errors
+    /// Names the line of a command that the cluster refused. The run then stays as it was.
+    pub fn press(&mut self, press: Press) -> Result<(), StoryError> {
+        match press {
+            Press::Action(index) => match self.figure.actions().get(index) {
+                Some(action) if !action.is_step || self.control() == Some(Control::Step(index)) => self.act(index)?,
+                _ => {}
+            },
+            Press::Switch(broker) if self.figure.switches.contains(&broker) => self.switch(broker)?,
+            Press::Choose(choice) if choice < self.figure.choices.len() && self.figure.choice_restarts => self.restart(choice)?,
+            Press::Choose(choice) if choice < self.figure.choices.len() => self.choice = choice,
+            Press::Answer(option) if self.is_asking() => {
+                if let Some(quiz) = self.quiz.as_mut().filter(|quiz| option < quiz.options.len()) {
+                    quiz.guess = Some(option);
+                    self.show(self.beat + 1);
+                }
+            }
+            Press::Next if self.control() == Some(Control::Next) => self.show((self.beat + 1).min(self.plan.beats.len() - 1)),
+            Press::Back if self.can_go_back() => self.show(self.beat - 1),
+            Press::Pause if !self.holds() => self.player.playing ^= true,
+            Press::Skip if self.control() == Some(Control::Skip) => self.skip(),
+            Press::Restart => self.restart(self.choice)?,
+            _ => {}
+        }
+        self.follow();
+        Ok(())
+    }
+
+    /// Moves to the end of what follows from the last press, and returns the captions on the way.
+    pub(super) fn finish(&mut self) -> Vec<Sentences> {
+        let captions = self.plan.beats[self.beat..].iter().map(|beat| beat.caption.sentences(&self.words, self.choice_name())).collect();
+        self.beat = self.plan.beats.len() - 1;
+        self.player.lab.seek(self.plan.end);
+        captions
+    }
+
+    fn restart(&mut self, choice: usize) -> Result<(), StoryError> {
+        *self = Playback { is_still: self.is_still, ..Playback::with_choice(self.figure.clone(), self.words.clone(), self.lang, choice)? };
+        Ok(())
+    }
+
+    fn skip(&mut self) {
+        let Some((at, _)) = self.plan.next_fencing(self.lab().now()) else { return };
+        // The captions of that instant are still to be read.
+        match self.plan.beats.iter().position(|beat| beat.from >= at).filter(|beat| self.plan.beats[*beat].from == at) {
+            Some(beat) => self.show(beat),
+            None => {
+                self.show(self.plan.beats.iter().rposition(|beat| beat.from < at).unwrap_or(self.beat));
+                self.player.lab.seek(at);
+            }
+        }
+    }
+
+    /// A copy of the run that ends where the next press takes effect. The commands of the last press are completed first, so that a button's
+    /// captions, which are written for its whole scenario, never meet half of another one.
+    fn run_for_press(&self) -> Lab {
+        let mut lab = self.lab().clone();
+        lab.advance_to(self.script_end.max(lab.now()), usize::MAX);
+        lab.branch();
+        lab
+    }
+
+    fn switch(&mut self, broker: i32) -> Result<(), StoryError> {
+        let mut lab = self.run_for_press();
+        let line = format!("{} {broker}", if lab.world().is_up(NodeId(broker)) { "kill" } else { "start" });
+        let refused = |why: String| self.figure.error(self.figure.switch_line, format!("found a switch that does not work, `{line}`: {why}"));
+        let command = Command::parse(&line).map_err(|error| refused(error.to_string()))?;
+        lab.apply(&command).map_err(|refusal| refused(refusal.to_string()))?;
+        self.focus.broker = Some(broker);
+        self.focus.is_record_older = true;
+        self.quiz = None;
+        let script = Script { captions: Vec::new(), end: lab.now(), stops: false };
+        self.play(lab, script);
+        Ok(())
+    }
+
+    /// Records an action's commands ahead of the playhead, and plays them.
+    fn act(&mut self, index: usize) -> Result<(), StoryError> {
+        let figure = self.figure.clone();
+        let action = &figure.variants[self.choice].actions[index];
+        let lab = self.run_for_press();
+        let (start, first_command, first_record) = (lab.now(), lab.commands().len(), next_record(lab.world()));
+        let mut runner = Runner::new(lab, MAX_STEPS);
+        let (mut captions, mut right, mut key) = (Vec::new(), None, None);
+        let mut marks = action.scenario.marks.iter().peekable();
+        for step in action.scenario.script.steps.iter().map(Some).chain([None]) {
+            let lab = &runner.target;
+            while let Some((_, mark)) = marks.next_if(|(line, _)| step.is_none_or(|step| *line < step.line_no)) {
+                match mark {
+                    Mark::Say(key) => captions.push((lab.now(), Caption::Said(key.clone()))),
+                    Mark::Ask => captions.push((lab.now(), Caption::Ask)),
+                    Mark::Goal(goal) if right.is_none() && goal.holds(lab.world()) => right = Some(goal.option),
+                    _ => {}
+                }
+            }
+            let Some(step) = step else { break };
+            let command = with_key_in_turn(&step.command, self.presses[index]);
+            key = sent_by(&command).map_or(key, |send| send.key.clone());
+            runner.give(&command).and_then(|()| runner.run_until(None)).map_err(|error| figure.error(step.line_no, error.to_string()))?;
+        }
+        let (mut lab, line) = (runner.target, action.scenario.ask_line);
+        let end = lab.now();
+        if line > 0 {
+            right.ok_or_else(|| figure.error(line, format!("found no goal that holds, expected one{}", answers(action, lab.world()))))?;
+            captions.push((end, Caption::Said("why".into())));
+        }
+        self.quiz = right.map(|_| Quiz { options: action.options().to_vec(), guess: None, right });
+        self.presses[index] += 1;
+
+        let sent = first_record.zip(next_record(lab.world())).map(|(first, end)| (first.number..end.number).map(move |number| RecordId { number, ..first }));
+        let records: Vec<RecordId> = sent.into_iter().flatten().collect();
+        self.focus = match records.is_empty() {
+            true => Focus { is_record_older: true, broker: None, ..self.focus.clone() },
+            false => Focus { records, key, broker: None, is_record_older: false },
+        };
+        if end > start {
+            lab.seek_command(first_command);
+        }
+        self.play(lab, Script { captions, end, stops: action.is_step });
+        Ok(())
+    }
+
+    /// Plans what follows from the playhead of `lab`, and shows the first caption.
+    fn play(&mut self, lab: Lab, script: Script) {
+        self.script_end = script.end;
+        let forecast = forecast(&lab, &self.focus, script.end);
+        let has_words = |moment: Moment| lookup(&self.words, moment.key(), self.choice_name()).is_some();
+        let counts_down = self.figure.draws(Detail::Controller) || self.figure.draws(Detail::Heartbeats);
+        self.plan = Plan::new(lab.now(), script, forecast, has_words, counts_down);
+        self.player = Player::of(lab);
+        self.player.playing = true;
+        self.pacer = Pacer::default();
+        self.show(0);
+    }
+}
+
+/// The id that the figure's producer will give to its next record.
+fn next_record(world: &World) -> Option<RecordId> {
+    world.producers().next().map(|(_, producer)| producer.client.next_record())
+}
+
+/// Picks one of the keys of `key=a,b,c`, by how often the button was pressed before.
+fn with_key_in_turn(command: &Command, presses: usize) -> Command {
+    let mut command = command.clone();
+    if let Command::Send { send, .. } | Command::Produce { send, .. } = &mut command {
+        send.key = send.key.as_deref().and_then(|keys| keys.split(',').nth(presses % keys.split(',').count())).map(Rc::from);
+    }
+    command
+}
+
+/// What the commands of an action's goals answer, for an error message.
+fn answers(action: &Action, world: &World) -> String {
+    let answer = |(line, goal): (usize, &crate::question::scenario::Goal)| {
+        format!("\nline {line}, at the end: {}\n{}", goal.command, goal.answer(world).unwrap_or_default().join("\n"))
+    };
+    action.goals().map(answer).collect()
+}

@@ -1,0 +1,374 @@
+//! The captions of the front page's figures, under random presses at random times.
+//!
+//! Why: a visitor presses whatever they like, whenever they like, and believes the sentence below the picture. The figures plan their captions
+//! from a fork; these tests know nothing of that plan, and compare each caption with the picture and the run in every frame.
+
+use crate::story::front_page;
+use kafka_playground::scene::view::{BrokerState, CellView, PartitionView};
+use kafka_playground::sim::rng::Rng;
+use kafka_playground::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use kafka_playground::story::picture::{Load, Picture, Status, Token};
+use kafka_playground::story::{Caption, Control, Moment, Playback, Press, Subject};
+use kafka_playground::text::{Lang, reading_time};
+use std::collections::BTreeSet;
+
+/// Frames are as long as the page lets them be, which makes the test faster and skips the most.
+const FRAME: Micros = 100 * MILLISECOND;
+/// No press may keep a figure playing for longer, in real time.
+const LONGEST_PLAY: Micros = 90 * SECOND;
+
+macro_rules! ensure {
+    ($holds:expr) => {
+        if !$holds {
+            return Err(format!("not true: {}", stringify!($holds)));
+        }
+    };
+}
+
+/// What is on the screen in a frame.
+struct Screen<'a> {
+    playback: &'a Playback,
+    picture: Picture,
+    tokens: Vec<Token>,
+}
+
+impl Screen<'_> {
+    fn of(playback: &Playback) -> Screen<'_> {
+        let picture = playback.picture();
+        Screen { playback, tokens: playback.tokens(&picture), picture }
+    }
+
+    fn column(&self, partition: i32) -> &PartitionView {
+        self.picture.cluster.partitions().find(|column| column.partition.partition == partition).expect("a partition in the picture")
+    }
+
+    fn is_off(&self, broker: i32) -> bool {
+        let is_drawn_off = self.picture.cluster.broker(broker).expect("a broker in the picture").state == BrokerState::Down;
+        assert_eq!(is_drawn_off, !self.playback.lab().world().is_up(NodeId(broker)), "the picture is not the run");
+        is_drawn_off
+    }
+
+    fn is_fenced(&self, broker: i32) -> bool {
+        self.picture.cluster.broker(broker).is_some_and(|broker| broker.fenced)
+    }
+
+    fn cells(&self, partition: i32, broker: i32) -> &[CellView] {
+        self.column(partition).log_on(broker).map_or(&[], |log| &log.cells)
+    }
+
+    /// The keys in a replica of the first partition, without lost ones.
+    fn keys(&self, broker: i32) -> Vec<&str> {
+        self.cells(0, broker).iter().filter(|cell| cell.mark.is_none()).filter_map(|cell| cell.key.as_deref()).collect()
+    }
+
+    fn status(&self) -> Option<Status> {
+        self.picture.last_record.as_ref().map(|(_, status)| *status)
+    }
+
+    /// `is_over` if the caption has had its time, so that what it announces must have happened.
+    fn check(&self, is_over: bool) -> Result<(), String> {
+        let text = self.playback.sentences().joined().text();
+        ensure!(!text.is_empty() && !text.contains(['{', '–']) && !text.contains("-1"));
+        match self.playback.caption() {
+            Caption::Moment(moment, subject) => {
+                ensure!(subject.partition == self.picture.lane);
+                if subject.record.is_some() { self.check_record(*moment, subject, is_over) } else { self.check_cluster(*moment, subject) }
+            }
+            Caption::Said(key) => self.check_said(key, is_over),
+            Caption::Ask => {
+                ensure!(self.is_off(2) && self.column(0).leader == Some(2) && self.status() == Some(Status::Waiting));
+                Ok(())
+            }
+            Caption::Blank => Err("no caption".into()),
+        }
+    }
+
+    fn check_record(&self, moment: Moment, subject: &Subject, is_over: bool) -> Result<(), String> {
+        let world = self.playback.lab().world();
+        let (_, producer) = world.producers().next().expect("a producer");
+        // It is the visitor's last record, and the producer's card shows it.
+        ensure!(subject.record.map(|record| record.number + 1) == Some(producer.client.next_record().number));
+        ensure!(self.picture.last_record.as_ref().is_some_and(|(key, _)| *key == subject.key));
+        if let Some((key, partition)) = subject.key.as_ref().zip(subject.partition) {
+            let count = self.picture.cluster.partitions().count() as u32;
+            ensure!(producer.client.config().key_hash.partition(key.as_bytes(), count) as i32 == partition);
+        }
+        let all = || self.picture.cluster.brokers.iter().map(|broker| broker.id);
+        match moment {
+            Moment::Sent => return Ok(()),
+            Moment::Failed => {
+                ensure!(self.status() == Some(Status::Failed));
+                return Ok(());
+            }
+            Moment::Waiting | Moment::Refused | Moment::Delayed => {
+                ensure!(self.status() == Some(Status::Waiting));
+                let column = subject.partition.map(|partition| self.column(partition));
+                match (moment, column) {
+                    (Moment::Delayed, _) => ensure!(self.is_starting(subject.broker)),
+                    (Moment::Refused, Some(column)) => ensure!(column.under_min_isr && all().any(|id| self.is_off(id))),
+                    (_, Some(column)) if column.leader.is_some() => ensure!(column.isr.iter().any(|id| self.is_off(*id))),
+                    (_, Some(_)) => ensure!(all().any(|id| self.is_off(id))),
+                    (_, None) => ensure!(all().all(|id| self.is_off(id))),
+                }
+                return Ok(());
+            }
+            _ => {}
+        }
+        let (Some(partition), Some(leader), Some(offset)) = (subject.partition, subject.broker, subject.offset) else { return Err("no place".into()) };
+        let column = self.column(partition);
+        ensure!(column.leader == Some(leader) && !self.is_off(leader));
+        let cell = |broker| self.cells(partition, broker).iter().find(|cell| cell.offset == offset && cell.record == subject.record);
+        ensure!(cell(leader).is_none_or(|cell| cell.key == subject.key));
+        let followers = || column.replicas.iter().copied().filter(|id| *id != leader && !self.is_fenced(*id));
+        match moment {
+            Moment::Appended => {
+                ensure!(cell(leader).is_some() || !is_over);
+                // "It is orange: not safe yet."
+                ensure!(self.playback.figure().name != "copies" || cell(leader).is_none_or(|cell| cell.pending));
+            }
+            Moment::Copied => {
+                ensure!(cell(leader).is_some() && followers().count() > 0 && followers().all(|id| !self.is_off(id)));
+                ensure!(!is_over || followers().all(|id| cell(id).is_some()));
+            }
+            Moment::Committed => {
+                ensure!(cell(leader).is_some_and(|cell| !cell.pending || !is_over));
+                ensure!(!is_over || column.isr.iter().all(|id| cell(*id).is_some()));
+            }
+            Moment::Delivered => {
+                ensure!(cell(leader).is_some_and(|cell| !cell.pending));
+                let mut positions = self.picture.cluster.consumers().flat_map(|consumer| &consumer.positions);
+                let is_read = positions.all(|position| position.partition != column.partition || position.next > Some(offset));
+                ensure!(!is_over || is_read && self.status() == Some(Status::Stored));
+            }
+            _ => return Err("a moment of the cluster names a record".into()),
+        }
+        Ok(())
+    }
+
+    fn is_starting(&self, broker: Option<i32>) -> bool {
+        broker.and_then(|id| self.picture.cluster.broker(id)).is_some_and(|broker| broker.state == BrokerState::Starting)
+    }
+
+    fn check_cluster(&self, moment: Moment, subject: &Subject) -> Result<(), String> {
+        let (cluster, broker) = (&self.picture.cluster, subject.broker.unwrap_or(-1));
+        let is_in_sync = |broker: i32| {
+            let has_all = |column: &PartitionView| {
+                let leader = column.leader.and_then(|leader| column.log_on(leader));
+                column.log_on(broker).zip(leader).is_some_and(|(own, leader)| own.end_offset >= leader.high_watermark)
+            };
+            cluster.partitions().all(|column| column.isr.contains(&broker) && has_all(column))
+        };
+        match moment {
+            Moment::Silent => ensure!(self.is_off(broker) && !self.is_fenced(broker)),
+            Moment::Fenced | Moment::Down => ensure!(self.is_off(broker) && self.is_fenced(broker)),
+            Moment::Elected => ensure!(!self.is_off(broker) && subject.partition.is_some_and(|of| self.column(of).leader == Some(broker))),
+            Moment::Offline => {
+                ensure!(subject.partition.is_some_and(|of| self.column(of).leader.is_none()));
+                ensure!(cluster.brokers.iter().any(|broker| self.is_off(broker.id)));
+            }
+            Moment::Starting => ensure!(!self.is_off(broker) && (self.is_starting(subject.broker) || !is_in_sync(broker))),
+            Moment::Synced => ensure!(!self.is_off(broker) && is_in_sync(broker)),
+            Moment::Together | Moment::Apart | Moment::Split => {
+                let sends = self.playback.lab().world().ledger.sends(cluster.producers[0].node);
+                let partitions: BTreeSet<i32> = sends.rev().take(4).map(|sent| sent.partition.partition).collect();
+                let expected = [(Moment::Together, 1..=1), (Moment::Split, 2..=3), (Moment::Apart, 4..=4)];
+                ensure!(expected.iter().any(|(of, count)| *of == moment && count.contains(&partitions.len())));
+                ensure!(moment != Moment::Together || partitions.first().copied() == subject.partition);
+            }
+            _ => return Err("a moment of a record names none".into()),
+        }
+        Ok(())
+    }
+
+    /// What the story's own sentences claim.
+    fn check_said(&self, key: &str, is_over: bool) -> Result<(), String> {
+        let figure = self.playback.figure();
+        let is_acks_1 = figure.choices.get(self.playback.choice()).is_some_and(|choice| choice == "1");
+        let leader = self.column(0).leader;
+        let holders = (1..=self.picture.cluster.brokers.len() as i32).filter(|broker| self.keys(*broker).contains(&"plum"));
+        let holders: Vec<i32> = holders.collect();
+        let lags = || self.picture.cluster.consumers().flat_map(|consumer| &consumer.positions).map(|position| position.lag);
+        match (figure.name.as_str(), key) {
+            (_, "start") => ensure!(!self.playback.is_touched() && self.tokens.is_empty()),
+            ("log", "reread") => ensure!(!is_over || lags().all(|lag| lag == 0)),
+            ("no-key", "sending") => {}
+            ("groups", "sending") => {}
+            ("groups", "received") => ensure!(self.picture.cluster.producers[0].pending == 0 && lags().all(|lag| lag == 0)),
+            ("groups", "joining") => ensure!(self.picture.cluster.groups[0].members.len() == 2),
+            ("groups", "joined") => ensure!(self.picture.cluster.groups[0].members.iter().map(|member| member.positions.len()).eq([2, 2])),
+            ("failover" | "acks", "silence") => ensure!(self.is_off(2) && leader == Some(2)),
+            ("failover", "why") => ensure!(leader == Some(3) && self.keys(3) == ["apple", "lime", "fig"] && self.status() == Some(Status::Stored)),
+            ("acks", "cutting") => ensure!(holders.iter().all(|broker| *broker == 2) && (!is_over || holders == [2])),
+            ("acks", "stored") => ensure!(holders == [2] && self.status() == Some(if is_acks_1 { Status::Stored } else { Status::Waiting })),
+            ("acks", "after") if is_acks_1 => ensure!(leader == Some(3) && holders == [2]),
+            ("acks", "after") => ensure!(leader == Some(3) && (!is_over || holders == [1, 2, 3])),
+            ("acks", "returning") => ensure!(leader == Some(3) && !self.is_off(2)),
+            ("acks", "end") if is_acks_1 => ensure!(holders.is_empty() && self.status() == Some(Status::Stored)),
+            ("acks", "end") => ensure!((1..=3).all(|broker| self.keys(broker) == ["apple", "lime", "plum"])),
+            _ => return Err("a sentence whose claim this test doesn't know".into()),
+        }
+        Ok(())
+    }
+}
+
+/// A visitor with a figure.
+struct Visit {
+    playback: Playback,
+    /// How long the caption has been on the screen, in real microseconds.
+    shown_for: Micros,
+    /// What was pressed, for the report of a failure.
+    history: String,
+    seen: BTreeSet<Moment>,
+}
+
+impl Visit {
+    fn verify(&mut self, playback: &Playback, is_over: bool) {
+        if let Err(why) = Screen::of(playback).check(is_over) {
+            let (caption, at) = (playback.caption(), playback.lab().now() - kafka_playground::sim::EPOCH);
+            panic!("{}: {why}\n{caption:?} at {at}\nafter{}\n{}", playback.figure().name, self.history, playback.lab().scenario_so_far());
+        }
+        if let Caption::Moment(moment, _) = playback.caption() {
+            self.seen.insert(*moment);
+        }
+    }
+
+    fn press(&mut self, press: Press) {
+        self.history += &format!(" {press:?}");
+        let before = self.playback.progress();
+        self.playback.press(press).expect("a press that works");
+        if matches!(press, Press::Action(_) | Press::Switch(_)) || self.playback.progress() != before {
+            self.shown_for = Micros::MIN;
+        }
+        self.verify(&self.playback.clone(), self.playback.is_finished());
+    }
+
+    /// Lets real time pass, or less if the figure comes to rest.
+    fn watch(&mut self, real: Micros) {
+        self.history += &format!(" {}ms", real / MILLISECOND);
+        let mut left = real;
+        while left > 0 && self.playback.needs_frames() {
+            let (step, needed) = (self.playback.progress().0, reading_time(self.playback.lang(), &self.playback.sentences().joined()));
+            let mut playback = self.playback.clone();
+            playback.frame(left.min(FRAME));
+            self.shown_for = self.shown_for.saturating_add(left.min(FRAME));
+            left -= FRAME;
+            if playback.progress().0 != step {
+                // A press may have shortened the first caption's time, and a negative time marks that.
+                assert!(self.shown_for < 0 || self.shown_for >= needed, "time did not wait for a caption, after{}", self.history);
+                self.shown_for = 0;
+                // What the last caption announced has happened by now.
+                match self.playback.caption() {
+                    Caption::Moment(moment, subject) if subject.offset.is_some() => {
+                        let checked = Screen::of(&playback).check_record(*moment, subject, true);
+                        assert_eq!(checked, Ok(()), "{moment:?} did not come true, after{}", self.history);
+                    }
+                    Caption::Said(_) if self.playback.lab().now() + 1 >= playback.lab().now() => self.verify(&self.playback.clone(), true),
+                    _ => {}
+                }
+            }
+            // With "Next" ahead, the picture has come as far as the caption says.
+            let is_over = playback.is_finished() || !playback.needs_frames() && playback.control() == Some(Control::Next);
+            self.verify(&playback, is_over);
+            self.playback = playback;
+        }
+    }
+}
+
+/// Presses a figure's controls in random orders, and returns the moments that were told.
+fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
+    let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start(&front_page(lang), name));
+    let figure = starts[0].figure().clone();
+    let mut presses: Vec<Press> = (0..figure.actions().len()).map(Press::Action).collect();
+    presses = presses.repeat(3);
+    presses.extend(figure.switches.iter().flat_map(|broker| [Press::Switch(*broker); 2]));
+    presses.extend((0..figure.choices.len().min(if figure.choice_restarts { 2 } else { 4 })).map(Press::Choose));
+    let mut seen = BTreeSet::new();
+    for seed in seeds {
+        let mut rng = Rng::stream(seed, name);
+        let mut below = |count: usize| rng.up_to(count as i64 - 1) as usize;
+        let mut playback = starts[below(2)].clone();
+        playback.is_still = below(8) == 0;
+        let mut visit = Visit { playback, shown_for: 0, history: format!(" seed {seed}:"), seen };
+        for _ in 0..2 + below(11) {
+            let offered = match visit.playback.control() {
+                Some(Control::Pause | Control::Resume) => Press::Pause,
+                Some(Control::Skip) => Press::Skip,
+                Some(Control::Next) => [Press::Next, Press::Next, Press::Back][below(3)],
+                Some(Control::Step(step)) => Press::Action(step),
+                None => Press::Answer(below(3)),
+            };
+            visit.press(if below(4) == 0 { offered } else { presses[below(presses.len())] });
+            let longest = [0, 300, 2_000, 6_000, 25_000][below(5)];
+            visit.watch(below(longest + 1) as Micros * MILLISECOND);
+        }
+        // Whatever was pressed, the figure comes to rest with a true caption.
+        for _ in 0..50 {
+            visit.watch(LONGEST_PLAY);
+            match visit.playback.control() {
+                _ if visit.playback.is_finished() => break,
+                Some(Control::Resume) => visit.press(Press::Pause),
+                Some(Control::Next) => visit.press(Press::Next),
+                None => visit.press(Press::Answer(0)),
+                _ => panic!("{name} plays for too long, after{}", visit.history),
+            }
+        }
+        assert!(visit.playback.is_finished() && !visit.playback.needs_frames(), "{name} doesn't end, after{}", visit.history);
+        seen = visit.seen;
+    }
+    seen
+}
+
+#[test]
+fn the_first_screen_tells_the_truth() {
+    use Moment::*;
+    let seen = visit("first", 0..1_000);
+    // Otherwise the presses would be too tame to prove anything.
+    let expected = [Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Synced];
+    assert_eq!(expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(), [] as [&Moment; 0], "these were never told");
+}
+
+#[test]
+fn the_first_screen_tells_the_truth_with_other_seeds() {
+    visit("first", 1_000..2_000);
+}
+
+#[test]
+fn every_chapter_tells_the_truth() {
+    for worded in front_page(Lang::En).figures().skip(1) {
+        visit(&worded.figure.name, 0..if worded.figure.switches.is_empty() { 100 } else { 400 });
+    }
+}
+
+#[test]
+fn ten_quick_clicks_make_ten_records_flow() {
+    // Send never blocks: each record is seen on its way to the leader, and all arrive.
+    let mut playback = crate::story::start(&front_page(Lang::En), "first");
+    let mut flown = BTreeSet::new();
+    for frame in 0..3_000 {
+        if frame < 100 && frame % 10 == 0 {
+            playback.press(Press::Choose(frame / 10 % 4)).and_then(|()| playback.press(Press::Action(0))).expect("a press");
+        }
+        playback.frame(16_667);
+        let screen = Screen::of(&playback);
+        for token in screen.tokens.iter().filter(|token| screen.picture.cluster.consumer(token.to).is_some()) {
+            if let Load::Records { partition, offset: Some(first), keys, .. } = &token.load {
+                flown.extend((*first..).take(keys.len()).map(|offset| (token.to, *partition, offset)));
+            }
+        }
+    }
+    assert!(playback.is_finished());
+    assert_eq!(flown.len(), 20, "each of two consumers is seen to get ten records");
+}
+
+#[test]
+fn a_producer_that_gives_up_says_so() {
+    // A visitor who keeps switching lets the two minutes of `delivery.timeout.ms` pass, which random presses hardly do.
+    let playback = crate::story::start(&front_page(Lang::En), "first");
+    let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
+    let presses = [Press::Action(0), Press::Switch(2), Press::Switch(3), Press::Switch(1), Press::Action(0)];
+    for press in presses.into_iter().chain([Press::Switch(3); 40]) {
+        visit.press(press);
+        visit.watch(LONGEST_PLAY);
+    }
+    assert!(visit.seen.contains(&Moment::Failed));
+}

@@ -1,0 +1,105 @@
+// Loads the program of a story's figures and shows how far it is. Presses that come before the program are kept for it.
+const root = document.documentElement;
+const figures = [...document.querySelectorAll("[data-figure]")];
+const isEmbedded = figures[0].dataset.place === "frame";
+
+// The lab reads the same settings.
+function remember(name, value) {
+  try {
+    localStorage.setItem(name, value);
+  } catch {
+    // The choice then holds for this page only.
+  }
+}
+
+const themeSwitch = document.querySelector("[data-theme-switch]");
+const isDark = () => (root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches);
+themeSwitch?.setAttribute("aria-pressed", isDark());
+themeSwitch?.addEventListener("click", () => {
+  root.dataset.theme = isDark() ? "light" : "dark";
+  remember("theme", root.dataset.theme);
+  themeSwitch.setAttribute("aria-pressed", isDark());
+});
+document.querySelector("[data-language]")?.addEventListener("click", ({ currentTarget }) => remember("lang", currentTarget.lang));
+
+const embedCode = document.querySelector("[data-embed-code]");
+if (embedCode && parent === window) {
+  const frame = Object.assign(document.createElement("iframe"), { src: location.href, title: document.title, loading: "lazy" });
+  for (const [name, value] of Object.entries({ width: "100%", height: 680, frameborder: 0 })) frame.setAttribute(name, value);
+  embedCode.value = frame.outerHTML;
+  embedCode.addEventListener("focus", () => embedCode.select());
+  embedCode.parentElement.hidden = false;
+}
+
+// Puts a notice in the place of each caption: "loading", "failed", "too-old" or "stopped".
+function announce(state) {
+  root.dataset.program = state;
+  for (const figure of figures.filter((figure) => !figure.querySelector("[data-notice]"))) {
+    figure.querySelector("[data-caption]")?.after(figure.nextElementSibling.content.cloneNode(true));
+  }
+}
+
+function showProgress(share) {
+  for (const button of document.querySelectorAll("[data-press=send]")) {
+    const bar = Object.assign(document.createElement("progress"), { value: share, ariaHidden: "true" });
+    button.replaceChildren(`${button.closest("[data-figure]").dataset.loading} ${Math.floor(share * 100)}%`, bar);
+  }
+}
+
+// The response's own length is that of the compressed file, so the build has written the real one into the page.
+async function download() {
+  const bytes = Number(document.querySelector("[data-program-bytes]").dataset.programBytes);
+  const response = await fetch(new URL("front_bg.wasm", import.meta.url));
+  if (!response.ok) throw new Error(`${response.url}: ${response.status}`);
+  let loaded = 0;
+  const transform = (chunk, next) => {
+    loaded += chunk.length;
+    showProgress(Math.min(loaded / bytes, 1));
+    next.enqueue(chunk);
+  };
+  return new Response(response.body.pipeThrough(new TransformStream({ transform })), { headers: { "Content-Type": "application/wasm" } });
+}
+
+const early = new Map(figures.map((figure) => [figure, []]));
+document.addEventListener("click", ({ target }) => {
+  if (target.closest("[data-retry]")) return location.reload();
+  const control = target.closest("[data-press]");
+  early.get(control?.closest("[data-figure]"))?.push(control.dataset.press);
+});
+
+const nextTask = () => new Promise((done) => setTimeout(done));
+
+// Replaces a figure's first picture with the live one, and gives it the focus and the presses that the picture got.
+async function start(program, figure) {
+  const control = (name) => [...figure.querySelectorAll(`[data-press="${name}"]`)].find((control) => control.getClientRects().length > 0);
+  const focused = figure.contains(document.activeElement) && document.activeElement.dataset.press;
+  const presses = early.get(figure);
+  early.delete(figure);
+  program.mount(figure);
+  await nextTask();
+  if (focused) control(focused)?.focus({ preventScroll: true });
+  // An impatient visitor who presses a step twice doesn't mean the button that takes its place.
+  for (const name of presses.filter((name, index) => name !== "step" || presses.indexOf(name) === index)) {
+    control(name)?.click();
+    await nextTask();
+  }
+}
+
+if (CSS.supports("color", "light-dark(white, black)")) {
+  announce("loading");
+  showProgress(0);
+  addEventListener("error", ({ error }) => error instanceof WebAssembly.RuntimeError && announce("stopped"));
+  try {
+    const [program, response] = await Promise.all([import("./front.js"), download()]);
+    await program.default({ module_or_path: response });
+    for (const figure of figures) await start(program, figure);
+    root.dataset.program = "ready";
+  } catch (error) {
+    announce(error instanceof WebAssembly.RuntimeError ? "stopped" : "failed");
+    throw error;
+  }
+  // The worker loads the lab in the background, and keeps both for use offline. A figure in a blog needs neither.
+  if (!isEmbedded) navigator.serviceWorker?.register(new URL("sw.js", import.meta.url)).catch(() => {});
+} else {
+  announce("too-old");
+}
