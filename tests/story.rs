@@ -64,7 +64,12 @@ fn a_mistake_is_named_with_its_file_and_line() {
         ("en.md", "title:", "titel:", "en.md:2: found `titel:"),
         ("en.md", "figure spare", "figure spar", "en.md:9: found no file `spar.txt`"),
         ("en.md", "send: Send\n", "", "en.md:9: found no `send`"),
-        ("en.md", "elected:", "elekted:", "en.md:16: found `elekted`, expected a key that the figure uses, or a moment; the nearest is `elected`"),
+        (
+            "en.md",
+            "elected:",
+            "elekted:",
+            "en.md:16: found `elekted`, expected a key that the figure uses, or a moment; the nearest is `elected`",
+        ),
         ("en.md", "Broker {broker} is off", "Broker {key} is off", "en.md:15: found `{key}`, expected one of `{broker}`"),
         ("en.md", "**{key}** is stored", "**{key} is stored", "en.md:13: found `**`"),
         ("en.md", "# Two copies", "Two copies", "en.md:7: found no headline"),

@@ -114,7 +114,9 @@ impl Screen<'_> {
             }
             _ => {}
         }
-        let (Some(partition), Some(leader), Some(offset)) = (subject.partition, subject.broker, subject.offset) else { return Err("no place".into()) };
+        let (Some(partition), Some(leader), Some(offset)) = (subject.partition, subject.broker, subject.offset) else {
+            return Err("no place".into());
+        };
         let column = self.column(partition);
         ensure!(column.leader == Some(leader) && !self.is_off(leader));
         let cell = |broker| self.cells(partition, broker).iter().find(|cell| cell.offset == offset && cell.record == subject.record);
@@ -197,9 +199,13 @@ impl Screen<'_> {
             ("groups", "joining") => ensure!(self.picture.cluster.groups[0].members.len() == 2),
             ("groups", "joined") => ensure!(self.picture.cluster.groups[0].members.iter().map(|member| member.positions.len()).eq([2, 2])),
             ("failover" | "acks", "silence") => ensure!(self.is_off(2) && leader == Some(2)),
-            ("failover", "why") => ensure!(leader == Some(3) && self.keys(3) == ["apple", "lime", "fig"] && self.status() == Some(Status::Stored)),
+            ("failover", "why") => {
+                ensure!(leader == Some(3) && self.keys(3) == ["apple", "lime", "fig"] && self.status() == Some(Status::Stored))
+            }
             ("acks", "cutting") => ensure!(holders.iter().all(|broker| *broker == 2) && (!is_over || holders == [2])),
-            ("acks", "stored") => ensure!(holders == [2] && self.status() == Some(if is_acks_1 { Status::Stored } else { Status::Waiting })),
+            ("acks", "stored") => {
+                ensure!(holders == [2] && self.status() == Some(if is_acks_1 { Status::Stored } else { Status::Waiting }))
+            }
             ("acks", "after") if is_acks_1 => ensure!(leader == Some(3) && holders == [2]),
             ("acks", "after") => ensure!(leader == Some(3) && (!is_over || holders == [1, 2, 3])),
             ("acks", "returning") => ensure!(leader == Some(3) && !self.is_off(2)),
@@ -323,7 +329,8 @@ fn the_first_screen_tells_the_truth() {
     use Moment::*;
     let seen = visit("first", 0..1_000);
     // Otherwise the presses would be too tame to prove anything.
-    let expected = [Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Synced];
+    let expected =
+        [Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Synced];
     assert_eq!(expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(), [] as [&Moment; 0], "these were never told");
 }
 

@@ -121,7 +121,8 @@ impl Component for Live {
     fn rendered(&mut self, context: &Context<Self>, _: bool) {
         let root = &context.props().root;
         if std::mem::take(&mut self.had_focus) && !has_focus(root) {
-            let successor = ["[data-answer]", "[data-leads-on]", "[data-caption]"].iter().find_map(|what| root.query_selector(what).ok()?);
+            let successor =
+                ["[data-answer]", "[data-leads-on]", "[data-caption]"].iter().find_map(|what| root.query_selector(what).ok()?);
             if let Some(successor) = successor.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
                 let options = web_sys::FocusOptions::new();
                 options.set_prevent_scroll(true);

@@ -24,10 +24,16 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
     let at = |path: &Path, error: std::io::Error| format!("{}: {error}", path.display());
     let program_bytes = fs::metadata(site.join("front_bg.wasm")).map_or(0, |file| file.len());
     let site_url = std::env::var("SITE_URL").ok().map(|url| format!("{}/", url.trim_end_matches('/')));
-    for folder in fs::read_dir(stories).map_err(|error| at(stories, error))?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir()) {
+    for folder in
+        fs::read_dir(stories).map_err(|error| at(stories, error))?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir())
+    {
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         if RESERVED.contains(&&*name) {
-            return Err(format!("{}: found a story called `{name}`, expected another name than `{}`", folder.display(), RESERVED.join("`, `")));
+            return Err(format!(
+                "{}: found a story called `{name}`, expected another name than `{}`",
+                folder.display(),
+                RESERVED.join("`, `")
+            ));
         }
         let articles = read(&folder)?;
         // The first language stands in the story's folder, and the other in a folder of its own.
@@ -35,7 +41,8 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
         let address = |index: usize| if index == 0 { base.clone() } else { format!("{base}{}/", articles[index].lang.tag()) };
         let languages: Vec<(Lang, String)> = articles.iter().enumerate().map(|(index, article)| (article.lang, address(index))).collect();
         for (article, (_, home)) in articles.iter().zip(&languages) {
-            let page = |address: String| Page { article, home, address, languages: &languages, site_url: site_url.as_deref(), program_bytes };
+            let page =
+                |address: String| Page { article, home, address, languages: &languages, site_url: site_url.as_deref(), program_bytes };
             let mut files = vec![(format!("{home}index.html"), page(home.clone()).story())];
             for worded in article.figures() {
                 let address = format!("{home}figures/{}.html", worded.figure.name);
@@ -43,7 +50,9 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
             }
             for (file, text) in files {
                 let (path, text) = (site.join(file), text.map_err(|why| format!("{}/{why}", folder.display()))?);
-                fs::create_dir_all(path.parent().unwrap_or(site)).and_then(|()| fs::write(&path, text)).map_err(|error| at(&path, error))?;
+                fs::create_dir_all(path.parent().unwrap_or(site))
+                    .and_then(|()| fs::write(&path, text))
+                    .map_err(|error| at(&path, error))?;
             }
         }
     }
@@ -53,7 +62,8 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
 /// A story in each language that it has.
 fn read(folder: &Path) -> Result<Vec<Article>, String> {
     let file = |name: &str| fs::read_to_string(folder.join(name)).ok().map(|text| text.replace("\r\n", "\n"));
-    let parsed = [Lang::En, Lang::Ko].into_iter().filter_map(|lang| Some(Article::parse(lang, &file(&format!("{}.md", lang.tag()))?, &file)));
+    let parsed =
+        [Lang::En, Lang::Ko].into_iter().filter_map(|lang| Some(Article::parse(lang, &file(&format!("{}.md", lang.tag()))?, &file)));
     let articles = parsed.collect::<Result<Vec<_>, _>>().map_err(|error| format!("{}/{error}", folder.display()))?;
     if articles.is_empty() { Err(format!("{}: found no text, expected `en.md`, `ko.md` or both", folder.display())) } else { Ok(articles) }
 }

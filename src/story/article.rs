@@ -76,7 +76,9 @@ impl Article {
             Some((_, events)) if events[0] == Event::Start(Tag::MetadataBlock(MetadataBlockKind::YamlStyle)) => {
                 reader.read_front_matter(&plain(&events))?;
             }
-            _ => return Err(reader.error(1, "found no front matter, expected `title:`, `description:` and `onward:` between lines of `---`")),
+            _ => {
+                return Err(reader.error(1, "found no front matter, expected `title:`, `description:` and `onward:` between lines of `---`"));
+            }
         }
         let headline = match blocks.next() {
             Some((_, events)) if matches!(events[0], Event::Start(Tag::Heading { level: HeadingLevel::H1, .. })) => plain(&events),
@@ -90,7 +92,9 @@ impl Article {
         let (mut chapters, mut chapter) = (Vec::new(), Chapter::default());
         for (line, events) in blocks {
             match events[0] {
-                Event::Start(Tag::Heading { level: HeadingLevel::H1, .. }) => return Err(reader.error(line, "found a second `#`, expected `##`")),
+                Event::Start(Tag::Heading { level: HeadingLevel::H1, .. }) => {
+                    return Err(reader.error(line, "found a second `#`, expected `##`"));
+                }
                 Event::Start(Tag::Heading { level: HeadingLevel::H2, .. }) => {
                     chapters.push(std::mem::replace(&mut chapter, Chapter { heading: plain(&events), blocks: Vec::new() }));
                 }
@@ -156,7 +160,9 @@ impl Reader<'_> {
         let mut marked = Vec::new();
         for (index, event) in events.iter().enumerate() {
             marked.push(match (event, events.get(index + 1)) {
-                (Event::Start(Tag::Strong), Some(Event::Text(term))) => self.term_tag(term).map_or(event.clone(), |tag| Event::InlineHtml(tag.into())),
+                (Event::Start(Tag::Strong), Some(Event::Text(term))) => {
+                    self.term_tag(term).map_or(event.clone(), |tag| Event::InlineHtml(tag.into()))
+                }
                 _ => event.clone(),
             });
         }
@@ -176,7 +182,9 @@ impl Reader<'_> {
     fn figure(&mut self, line: usize, name: &str, source: String) -> Result<WordedFigure, StoryError> {
         let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
         if !is_name || self.names.iter().any(|used| used == name) {
-            return Err(self.error(line, format!("found `figure {name}`, expected a name of `a`–`z`, digits and `-` that no other figure has")));
+            return Err(
+                self.error(line, format!("found `figure {name}`, expected a name of `a`–`z`, digits and `-` that no other figure has"))
+            );
         }
         self.names.push(name.to_owned());
         let missing = || self.error(line, format!("found no file `{name}.txt`, expected the figure's scenario in it"));

@@ -137,7 +137,8 @@ impl Sentences {
         let is_end = |at: &usize| {
             let (before, after) = text.split_at(*at);
             // In Korean a sentence goes on behind a quoted question.
-            let ends_quote = before.ends_with(".”") || before.ends_with("?”") && after.trim_start().starts_with(|c: char| c.is_ascii_uppercase());
+            let ends_quote =
+                before.ends_with(".”") || before.ends_with("?”") && after.trim_start().starts_with(|c: char| c.is_ascii_uppercase());
             (before.ends_with(['.', '?', '!']) || ends_quote) && before.matches("**").count() % 2 == 0
         };
         let end = text.match_indices(' ').map(|(at, _)| at).find(is_end).unwrap_or(text.len());

@@ -103,7 +103,8 @@ impl Figure {
         }
         let known = || needed.iter().chain(&optional).map(String::as_str).chain(Moment::iter().map(|moment| -> &str { moment.key() }));
         for (key, line, text) in words.iter() {
-            let plain = key.rsplit_once('.').filter(|(_, choice)| self.choices.iter().any(|name| name == choice)).map_or(key, |(key, _)| key);
+            let plain =
+                key.rsplit_once('.').filter(|(_, choice)| self.choices.iter().any(|name| name == choice)).map_or(key, |(key, _)| key);
             if known().all(|known| known != plain) {
                 let meant = nearest(plain, known()).map_or(String::new(), |near| format!("; the nearest is `{near}`"));
                 return Err((Some(line), format!("found `{key}`, expected a key that the figure uses, or a moment{meant}")));
@@ -111,12 +112,16 @@ impl Figure {
             let is_said = needed.iter().any(|needed| needed == plain);
             let allowed = Moment::iter().find(|moment| moment.key() == plain).map_or(&[][..], Moment::placeholders);
             if is_said && Moment::iter().any(|moment| moment.key() == plain) {
-                return Err((Some(line), format!("found `{plain}`, which is the name of a moment; expected another key for a button or `say`")));
+                return Err((
+                    Some(line),
+                    format!("found `{plain}`, which is the name of a moment; expected another key for a button or `say`"),
+                ));
             }
             let text = text.text();
             let mut placeholders = text.split('{').skip(1).map(|rest| rest.split('}').next().unwrap_or_default());
             if let Some(name) = placeholders.find(|name| !allowed.contains(name)) {
-                let expected = if allowed.is_empty() { "no placeholder here".to_owned() } else { format!("one of `{{{}}}`", allowed.join("}`, `{")) };
+                let expected =
+                    if allowed.is_empty() { "no placeholder here".to_owned() } else { format!("one of `{{{}}}`", allowed.join("}`, `{")) };
                 return Err((Some(line), format!("found `{{{name}}}`, expected {expected}")));
             }
         }

@@ -169,7 +169,8 @@ struct Observer<'a> {
 impl<'a> Observer<'a> {
     fn new(lab: &Lab, focus: &'a Focus) -> Observer<'a> {
         let world = lab.world();
-        let is_failure = |entry: &Rc<Entry>| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(&record) == focus.records.last());
+        let is_failure =
+            |entry: &Rc<Entry>| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(&record) == focus.records.last());
         let mut observer = Observer {
             focus,
             is_muted: focus.is_record_older,
@@ -252,7 +253,9 @@ impl<'a> Observer<'a> {
         let state = world.metadata()?.partition(&sent.partition)?;
         let has_it = |broker: &i32| {
             let log = world.brokers.get(broker).and_then(|broker| broker.log(&sent.partition));
-            let is_at = |at: OffsetAndEpoch| log.is_some_and(|log| at.offset < log.end_offset() && log.epochs.epoch_for_offset(at.offset) == Some(at.epoch));
+            let is_at = |at: OffsetAndEpoch| {
+                log.is_some_and(|log| at.offset < log.end_offset() && log.epochs.epoch_for_offset(at.offset) == Some(at.epoch))
+            };
             sent.appended.is_some_and(is_at)
         };
         let mut followers = state.replicas.iter().filter(|id| **id != state.leader && !is_fenced(world, **id)).peekable();
@@ -261,7 +264,8 @@ impl<'a> Observer<'a> {
             // After an election the producer sends it again.
             Some(_) if !has_it(&state.leader) || !is_running(world, state.leader) => return None,
             Some(at) if world.ledger.is_committed(&sent.partition, at) => {
-                let is_delivered = matches!(sent.answer, Answer::Acknowledged(_) | Answer::Unasked) && is_read(world, &sent.partition, at.offset + 1);
+                let is_delivered =
+                    matches!(sent.answer, Answer::Acknowledged(_) | Answer::Unasked) && is_read(world, &sent.partition, at.offset + 1);
                 if is_delivered { Moment::Delivered } else { Moment::Committed }
             }
             Some(_) if followers.peek().is_some() && followers.all(|id| is_running(world, *id) && has_it(id)) => Moment::Copied,
@@ -307,7 +311,8 @@ impl<'a> Observer<'a> {
         let is_booting = |broker| !is_off(world, broker) && !is_running(world, broker);
         let is_switched = |broker| self.is_muted && Some(broker) == self.focus.broker;
         let offline = partitions(world).find(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
-        let offline = offline.map(|(partition, _)| (Moment::Offline, Subject { partition: Some(partition.partition), ..Subject::default() }));
+        let offline =
+            offline.map(|(partition, _)| (Moment::Offline, Subject { partition: Some(partition.partition), ..Subject::default() }));
         let states = [
             self.obstacle(world).filter(|_| !self.is_muted),
             of(Moment::Starting, &|broker| is_switched(broker) && is_booting(broker)),
@@ -334,7 +339,9 @@ impl<'a> Observer<'a> {
             Some((_, state)) if state.leader < 0 => (Moment::Waiting, state.replicas.clone()),
             Some((_, state)) if !is_running(world, state.leader) => (Moment::Waiting, vec![state.leader]),
             Some(_) if world.producers().any(|(_, producer)| producer.client.config().acks != -1) => return None,
-            Some((partition, state)) if (state.isr.len() as i32) < world.min_insync_replicas(&partition.topic).min(state.replicas.len() as i32) => {
+            Some((partition, state))
+                if (state.isr.len() as i32) < world.min_insync_replicas(&partition.topic).min(state.replicas.len() as i32) =>
+            {
                 (Moment::Refused, state.replicas.clone())
             }
             Some((_, state)) => (Moment::Waiting, state.isr.clone()),

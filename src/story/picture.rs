@@ -54,9 +54,16 @@ pub struct Picture {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Load {
     /// Records of a partition. `offset` is the first one's; only a leader knows it.
-    Records { partition: i32, offset: Option<i64>, keys: Vec<Key>, is_committed: bool },
+    Records {
+        partition: i32,
+        offset: Option<i64>,
+        keys: Vec<Key>,
+        is_committed: bool,
+    },
     /// A follower asks for what comes after the records that it has just copied.
-    Fetch { partition: i32 },
+    Fetch {
+        partition: i32,
+    },
     Ack,
     Refusal,
 }
@@ -89,7 +96,11 @@ impl Playback {
             reads: cluster.consumers().map(|consumer| (consumer.node, reads(world, consumer.node))).collect(),
             has_controller: draws(Detail::Heartbeats) || draws(Detail::Controller) && self.has_had_failure,
             // A countdown would give the answer to a question away.
-            countdown: self.plan.next_fencing(world.now).filter(|_| *self.caption() != Caption::Ask).map(|(at, broker)| (broker, seconds(at))),
+            countdown: self
+                .plan
+                .next_fencing(world.now)
+                .filter(|_| *self.caption() != Caption::Ask)
+                .map(|(at, broker)| (broker, seconds(at))),
             election: election.filter(|_| moment == Some(Moment::Elected)).map(|moved| (moved.partition.partition, moved.from, moved.to)),
             cluster,
         }
@@ -136,7 +147,9 @@ impl Playback {
         for log in cluster.topics.iter_mut().flat_map(|topic| &mut topic.partitions).flat_map(|partition| &mut partition.logs) {
             let log = Rc::make_mut(log);
             log.cells.retain(|cell| cell.mark.is_none());
-            let Some((sent, at)) = lost.filter(|(sent, at)| sent.partition == log.partition && at.offset >= log.end_offset) else { continue };
+            let Some((sent, at)) = lost.filter(|(sent, at)| sent.partition == log.partition && at.offset >= log.end_offset) else {
+                continue;
+            };
             if self.memory.cut(log.broker, &log.partition).is_some_and(|cut| (cut.to..cut.from).contains(&at.offset)) {
                 log.cells.push(CellView {
                     offset: at.offset,
@@ -178,13 +191,19 @@ fn loads(world: &World, cluster: &ClusterView, flight: &FlightView) -> Vec<Load>
                 let first = span.offset?;
                 let cells = log.cells.iter().filter(|cell| (first..first + span.records).contains(&cell.offset));
                 let (offset, keys) = (cells.clone().next().map(|cell| cell.offset), cells.map(|cell| cell.key.clone()).collect());
-                Some(Load::Records { partition: span.partition.partition, offset: offset.or(span.offset), keys, is_committed: span.committed })
+                Some(Load::Records {
+                    partition: span.partition.partition,
+                    offset: offset.or(span.offset),
+                    keys,
+                    is_committed: span.committed,
+                })
             });
             loads.collect()
         }
         Payload::Fetch { advances: true } => {
             let is_confirmed = |partition: &&PartitionView| {
-                let logs = partition.log_on(flight.from.0).zip(partition.log_on(flight.to.0)).filter(|_| partition.leader == Some(flight.to.0));
+                let logs =
+                    partition.log_on(flight.from.0).zip(partition.log_on(flight.to.0)).filter(|_| partition.leader == Some(flight.to.0));
                 logs.is_some_and(|(follower, leader)| follower.end_offset > leader.high_watermark)
             };
             cluster.partitions().filter(is_confirmed).map(|partition| Load::Fetch { partition: partition.partition.partition }).collect()

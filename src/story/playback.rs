@@ -13,7 +13,7 @@ use crate::question::Words;
 use crate::question::scenario::Mark;
 use crate::scene::memory::Memory;
 use crate::scene::pacer::Pacer;
-use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::sim::{Micros, NodeId};
 use crate::text::{Lang, reading_time};
 use crate::world::World;
 use crate::world::command::Command;
@@ -22,7 +22,7 @@ use std::rc::Rc;
 /// The most steps that the set-up or a button may take.
 pub(super) const MAX_STEPS: u64 = 200_000;
 /// Without motion, a message is shown this long before it arrives: about halfway.
-const HALFWAY: Micros = 3 * MILLISECOND / 2;
+const HALFWAY: Micros = 1_200;
 
 /// What a visitor can do with a figure. Presses that make no sense at the moment are ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +112,12 @@ impl Playback {
         let now = player.lab.now();
         let mut playback = Playback {
             presses: vec![0; figure.actions().len()],
-            longest_caption: words.iter().map(|(.., text)| text.markdown()).max_by_key(String::len).map(|text| Sentences::split(&text)).unwrap_or_default(),
+            longest_caption: words
+                .iter()
+                .map(|(.., text)| text.markdown())
+                .max_by_key(String::len)
+                .map(|text| Sentences::split(&text))
+                .unwrap_or_default(),
             figure,
             words,
             lang,
@@ -363,7 +368,8 @@ impl Playback {
     fn switch(&mut self, broker: i32) -> Result<(), StoryError> {
         let mut lab = self.run_for_press();
         let line = format!("{} {broker}", if lab.world().is_up(NodeId(broker)) { "kill" } else { "start" });
-        let refused = |why: String| self.figure.error(self.figure.switch_line, format!("found a switch that does not work, `{line}`: {why}"));
+        let refused =
+            |why: String| self.figure.error(self.figure.switch_line, format!("found a switch that does not work, `{line}`: {why}"));
         let command = Command::parse(&line).map_err(|error| refused(error.to_string()))?;
         lab.apply(&command).map_err(|refusal| refused(refusal.to_string()))?;
         self.focus.broker = Some(broker);
@@ -407,7 +413,9 @@ impl Playback {
         self.quiz = right.map(|_| Quiz { options: action.options().to_vec(), guess: None, right });
         self.presses[index] += 1;
 
-        let sent = first_record.zip(next_record(lab.world())).map(|(first, end)| (first.number..end.number).map(move |number| RecordId { number, ..first }));
+        let sent = first_record
+            .zip(next_record(lab.world()))
+            .map(|(first, end)| (first.number..end.number).map(move |number| RecordId { number, ..first }));
         let records: Vec<RecordId> = sent.into_iter().flatten().collect();
         self.focus = match records.is_empty() {
             true => Focus { is_record_older: true, broker: None, ..self.focus.clone() },

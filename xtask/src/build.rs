@@ -78,7 +78,8 @@ pub fn site(site: &Path, profile: &str) -> Result<(), String> {
     }
     // Both builds leave cores idle at times, and they have folders of their own.
     std::thread::scope(|scope| {
-        let writer = scope.spawn(|| run("compiling the program that writes the stories", Command::new("cargo").args(["build", "--bin", "front"])));
+        let writer =
+            scope.spawn(|| run("compiling the program that writes the stories", Command::new("cargo").args(["build", "--bin", "front"])));
         let pages = run("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
         pages.and(writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })?;

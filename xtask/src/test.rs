@@ -129,7 +129,8 @@ pub fn run(native: bool) -> Result<(), String> {
     // The page has build folders of its own, so Cargo can work on both sides at once.
     let checks = thread::scope(|scope| {
         let page = scope.spawn(|| if native { Vec::new() } else { page(&times) });
-        let for_the_page = ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
+        let for_the_page =
+            ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
         let mut checks = vec![
             cargo("format", &["fmt", "--all", "--check"]),
             tests("native tests", &[], &times),

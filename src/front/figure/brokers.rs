@@ -175,7 +175,11 @@ fn replica(layout: &Layout, picture: &Picture, broker: &BrokerView, partition: &
 /// A cross between any two brokers whose link is cut.
 pub(super) fn cuts(layout: &Layout, picture: &Picture) -> Html {
     let is_broker = |id: i32| picture.cluster.broker(id).is_some();
-    let cut = picture.cluster.links.iter().filter(|link| (link.forward.cut || link.backward.cut) && is_broker(link.from.0) && is_broker(link.to.0));
+    let cut = picture
+        .cluster
+        .links
+        .iter()
+        .filter(|link| (link.forward.cut || link.backward.cut) && is_broker(link.from.0) && is_broker(link.to.0));
     let marks = cut.map(|link| {
         let (upper, lower) = (layout.replica(link.from.0, 0), layout.replica(link.to.0, 0));
         let (x, row) = (upper.center().x, layout.row(link.from.0));
@@ -245,11 +249,22 @@ pub(super) fn controller(layout: &Layout, picture: &Picture, lang: Lang) -> Html
 
 /// An arrow from the old leader to the new one.
 fn election(layout: &Layout, picture: &Picture) -> Html {
-    let Some((partition, from, to)) = picture.election.filter(|(_, from, _)| picture.cluster.broker(*from).is_some()) else { return Html::default() };
+    let Some((partition, from, to)) = picture.election.filter(|(_, from, _)| picture.cluster.broker(*from).is_some()) else {
+        return Html::default();
+    };
     let (old, new) = (layout.replica(from, partition), layout.replica(to, partition));
     let (start, end, direction) = if old.y < new.y { (old.bottom(), new.y - 3.0, 1.0) } else { (old.y, new.bottom() + 3.0, -1.0) };
     let head = n(6.0 * direction);
-    path("election", format!("M{}V{}m-5 {}l5 {head} 5 {}", Point::new(old.right() - layout.fold(24.0, 12.0), start), n(end), n(-6.0 * direction), n(-6.0 * direction)))
+    path(
+        "election",
+        format!(
+            "M{}V{}m-5 {}l5 {head} 5 {}",
+            Point::new(old.right() - layout.fold(24.0, 12.0), start),
+            n(end),
+            n(-6.0 * direction),
+            n(-6.0 * direction)
+        ),
+    )
 }
 
 fn hexagon(center: Point, radius: f64) -> Html {

@@ -16,7 +16,8 @@ pub(super) fn links(layout: &Layout, picture: &Picture) -> Html {
         let class = if broker.state == BrokerState::Down { "link is-off" } else { "link" };
         // A member of a group is only linked to the leaders that it reads from, which shows how the group shares the work.
         let reads_here = |consumer: &ConsumerView| consumer.positions.iter().any(|position| broker.leads.contains(&position.partition));
-        let consumers = layout.consumers.iter().filter(|(node, _)| cluster.groups.is_empty() || cluster.consumer(*node).is_some_and(reads_here));
+        let consumers =
+            layout.consumers.iter().filter(|(node, _)| cluster.groups.is_empty() || cluster.consumer(*node).is_some_and(reads_here));
         let d = consumers.fold(layout.producer_link(broker.id).d, |d, (_, card)| d + &layout.consumer_link(broker.id, *card).d);
         path(class, d)
     });
@@ -39,16 +40,22 @@ pub(super) fn producer(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
             Status::Failed => Label::Failed,
         };
         let words = key.as_deref().into_iter().chain([label.of(lang)]).collect::<Vec<_>>().join(" ");
-        let (chip, mark) = (Rect::new(note.x, note.y - layout.fold(12.0, 10.0), layout.fold(54.0, 44.0), layout.fold(24.0, 20.0)), Point::new(note.x + 8.0, note.y));
+        let (chip, mark) = (
+            Rect::new(note.x, note.y - layout.fold(12.0, 10.0), layout.fold(54.0, 44.0), layout.fold(24.0, 20.0)),
+            Point::new(note.x + 8.0, note.y),
+        );
         let drawn = match status {
-            Status::Waiting => html! { <>{ record("record is-new", chip, 2.0, key) }{ text("pale", chip.right() + 7.0, note.y, size, label.of(lang)) }</> },
+            Status::Waiting => {
+                html! { <>{ record("record is-new", chip, 2.0, key) }{ text("pale", chip.right() + 7.0, note.y, size, label.of(lang)) }</> }
+            }
             Status::Stored => html! { <>{ tick(mark) }{ text("plain", note.x + 22.0, note.y, size, &words) }</> },
             Status::Failed => html! { <>{ cross(mark, 4.5) }{ text("state is-off", note.x + 22.0, note.y, size, &words) }</> },
         };
         (words, drawn)
     });
     let topic = picture.cluster.topics.first().filter(|_| layout.is_narrow && has_keys && status.is_none());
-    let description = std::iter::once(Label::Producer.of(lang)).chain(status.as_ref().map(|(words, _)| words.as_str())).collect::<Vec<_>>().join(": ");
+    let description =
+        std::iter::once(Label::Producer.of(lang)).chain(status.as_ref().map(|(words, _)| words.as_str())).collect::<Vec<_>>().join(": ");
     html! {
         <g class="producer" role="img" aria-label={description}>
             { rect("card", card, layout.fold(12.0, 10.0)) }

@@ -51,7 +51,10 @@ pub(super) fn on_producer(playback: &Playback, layout: &Layout, picture: &Pictur
     let keys_height = layout.key_choices.div_ceil(2) as f64 * 44.0;
     // Each area has room around its controls, for their focus rings.
     let (keys, send) = match layout.is_narrow {
-        false => (Rect::new(12.0, card.y + 46.0, card.width - 24.0, keys_height + 2.0), Rect::new(12.0, card.y + 46.0 + keys_height, card.width - 24.0, 56.0)),
+        false => (
+            Rect::new(12.0, card.y + 46.0, card.width - 24.0, keys_height + 2.0),
+            Rect::new(12.0, card.y + 46.0 + keys_height, card.width - 24.0, 56.0),
+        ),
         true if layout.key_choices > 0 => (Rect::new(15.0, 24.0, 246.0, 52.0), Rect::new(261.0, 4.0, 100.0, 72.0)),
         true => (Rect::default(), Rect::new(card.right() - 132.0, 4.0, 128.0, 52.0)),
     };
@@ -80,7 +83,11 @@ fn hash(playback: &Playback, layout: &Layout, picture: &Picture, top: f64) -> Op
         return Some(text("plain", 22.0, top + 12.0, 13.0, html! { <>{ format!("{key} → {number} ÷ {count} → ") }{ result }</> }));
     }
     let right = layout.producer.width - 16.0;
-    let lines = [("pale", format!("{key} →"), number), ("pale", Label::DividedBy.of(lang).into(), count.to_string()), ("name", Label::Remainder.of(lang).into(), remainder.to_string())];
+    let lines = [
+        ("pale", format!("{key} →"), number),
+        ("pale", Label::DividedBy.of(lang).into(), count.to_string()),
+        ("name", Label::Remainder.of(lang).into(), remainder.to_string()),
+    ];
     let lines = (0..).zip(lines).map(|(index, (class, name, value))| {
         let y = top + 22.0 + 23.0 * f64::from(index);
         html! { <>{ text(class, 16.0, y, 14.0, name) }<g class="to-left">{ text(if index == 2 { "name" } else { "plain" }, right, y, 14.0, value) }</g></> }

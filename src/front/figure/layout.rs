@@ -185,7 +185,8 @@ impl Layout {
         let count = cluster.consumers().count().max(1) as f64;
         let (mut x, y) = (left, bottom + 16.0);
         let boxes = (cluster.groups.len() + cluster.ungrouped.len()) as f64;
-        let width = (full - 6.0 * (boxes - 1.0) - 4.0 * cluster.groups.iter().map(|group| group.members.len() + 1).sum::<usize>() as f64) / count;
+        let width =
+            (full - 6.0 * (boxes - 1.0) - 4.0 * cluster.groups.iter().map(|group| group.members.len() + 1).sum::<usize>() as f64) / count;
         for group in &cluster.groups {
             let group_left = x;
             for member in &group.members {
@@ -199,7 +200,8 @@ impl Layout {
             self.consumers.push((consumer.node, Rect::new(x, y, width, 34.0)));
             x += width + 6.0;
         }
-        self.height = self.consumers.iter().map(|(_, card)| *card).chain(self.groups.iter().copied()).map(Rect::bottom).fold(bottom + 6.0, f64::max);
+        self.height =
+            self.consumers.iter().map(|(_, card)| *card).chain(self.groups.iter().copied()).map(Rect::bottom).fold(bottom + 6.0, f64::max);
     }
 
     // ---- brokers and logs
@@ -267,7 +269,7 @@ impl Layout {
                 _ if !has_keys => 0,
                 0 => count,
                 _ if self.draws(Detail::Keys) => ((places - count) / extra).min(count),
-                _ => 1,
+                _ => count.min(1),
             };
             Window { first: end - count, first_keyed: end - keyed }
         };
@@ -308,7 +310,11 @@ impl Layout {
             let (side, bus) = (x + 8.0, self.rows.last().map_or(y, |(_, row)| row.bottom()) + 10.0);
             // The line passes beside the name of a group.
             let end = if self.groups.is_empty() { card.center().x } else { card.right() - 8.0 };
-            return start.corner(side, y, side, bus, 8.0).corner(side, bus, end, bus, 8.0).corner(end, bus, end, card.y, 6.0).line(end, card.y);
+            return start
+                .corner(side, y, side, bus, 8.0)
+                .corner(side, bus, end, bus, 8.0)
+                .corner(end, bus, end, card.y, 6.0)
+                .line(end, card.y);
         }
         let to = Point::new(card.x, card.center().y);
         start.curve(((x + to.x) / 2.0, y), ((x + to.x) / 2.0, to.y), (to.x, to.y))

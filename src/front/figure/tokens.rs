@@ -25,7 +25,11 @@ fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option
     Some(match &token.load {
         Load::Ack | Load::Refusal => {
             let at = layout.producer_link(from).reversed().at(share);
-            if token.load == Load::Ack { tick(at) } else { html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> } }
+            if token.load == Load::Ack {
+                tick(at)
+            } else {
+                html! { <>{ circle("cut-mark", at, 9.0) }{ cross(at, 3.5) }</> }
+            }
         }
         Load::Fetch { partition } => {
             let (follower, leader) = (layout.replica(from, *partition), layout.replica(to, *partition));
@@ -33,11 +37,13 @@ fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option
             let (start, end) = if follower.y < leader.y { (follower.bottom(), leader.y) } else { (follower.y, leader.bottom()) };
             let at = Point::new(x, start + (end - start) * share);
             // A request that has only just left waits with the picture, and would look like a part of it.
-            (share > 0.2).then(|| html! {
-                <g class="fetch">
-                    { rect("body", Rect::around(at, layout.fold(58.0, 50.0), layout.fold(22.0, 18.0)), 11.0) }
-                    { text("centered", at.x, at.y - 0.5, layout.fold(13.0, 11.0), Label::NextFetch.of(lang)) }
-                </g>
+            (share > 0.2).then(|| {
+                html! {
+                    <g class="fetch">
+                        { rect("body", Rect::around(at, layout.fold(58.0, 50.0), layout.fold(22.0, 18.0)), 11.0) }
+                        { text("centered", at.x, at.y - 0.5, layout.fold(13.0, 11.0), Label::NextFetch.of(lang)) }
+                    </g>
+                }
             })?
         }
         Load::Records { partition, offset: None, keys, .. } => {
