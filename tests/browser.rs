@@ -30,6 +30,8 @@ mod served;
 mod server;
 #[path = "browser/space_time.rs"]
 mod space_time;
+#[path = "browser/story.rs"]
+mod story;
 
 use driver::{Browser, Options, Site, key};
 use kafka_playground::kafka::record::TopicPartition;

@@ -96,6 +96,10 @@ impl Screen<'_> {
         let all = || self.picture.cluster.brokers.iter().map(|broker| broker.id);
         match moment {
             Moment::Sent => return Ok(()),
+            Moment::Searching => {
+                ensure!(self.status() == Some(Status::Waiting));
+                return Ok(());
+            }
             Moment::Failed => {
                 ensure!(self.status() == Some(Status::Failed));
                 return Ok(());

@@ -176,6 +176,7 @@ fn modules_know_only_those_below_them() {
         ("scene", &["sim", "kafka", "world", "lab", "scene"]),
         ("text", &["sim", "kafka", "world", "lab", "search", "incident", "scene", "text"]),
         ("question", &["sim", "kafka", "world", "lab", "scene", "text", "question"]),
+        ("story", &["sim", "kafka", "world", "lab", "scene", "text", "question", "story"]),
     ];
     let mut wrong = Vec::new();
     for (module, allowed) in MAY_USE {
@@ -258,10 +259,12 @@ fn the_core_is_a_function_of_its_inputs() {
 fn the_page_keeps_its_content_security_policy() {
     // The policy forbids inline styles and scripts, so one that slips in works in no browser that obeys it.
     const POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data: blob:; object-src 'none'; base-uri 'none'";
-    let page = read("www/lab.html");
-    assert!(page.contains(&format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">")), "lab.html has another policy");
+    let pages = ["index.html", "www/lab.html"].map(|file| (file.to_owned(), read(file)));
+    for (file, page) in &pages {
+        assert!(page.contains(&format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">")), "{file} has another policy");
+    }
     let mut wrong = Vec::new();
-    for (file, text) in files("src/app", &[".rs"]).into_iter().chain([("www/lab.html".to_string(), page)]) {
+    for (file, text) in rust(&["src/app", "src/front"]).into_iter().chain(pages) {
         for (number, line) in code(&text) {
             if ["style=", "<style", "onclick=\"", "javascript:"]
                 .iter()
@@ -409,14 +412,14 @@ fn colours_come_from_the_tokens() {
 #[test]
 fn styles_stand_in_the_sheet_of_their_folder() {
     // Whoever changes a component finds its styles at the first guess: those of src/app/panels/keys are in www/keys.css.
-    let sources = files("src/app", &[".rs"]);
+    let sources = rust(&["src/app", "src/front"]);
     let is_folder = |name: &str| sources.iter().any(|(file, _)| file.contains(&format!("/{name}/")));
     let sheets = files("www", &[".css"]).into_iter().map(|(sheet, _)| sheet);
     let is_stray = |sheet: &String| {
         let name = sheet.trim_start_matches("www/").trim_end_matches(".css");
         !["tokens", "differences"].contains(&name) && !is_folder(name)
     };
-    assert_none("these style sheets belong to no folder of src/app", &sheets.filter(is_stray).collect::<Vec<_>>());
+    assert_none("these style sheets belong to no folder of src/app or src/front", &sheets.filter(is_stray).collect::<Vec<_>>());
 }
 
 #[test]
@@ -441,7 +444,7 @@ fn every_class_of_the_style_sheets_is_used() {
     let words = |text: &str| -> Vec<String> { text.split(|c| !is_word(c) && c != '-').map(str::to_owned).collect() };
     let pages = files("www", &[".js", ".html"]).into_iter().map(|(_, text)| text).chain([read("index.html")]);
     let mut used: BTreeSet<String> = pages.flat_map(|text| words(&text)).collect();
-    let program: String = files("src/app", &[".rs"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
+    let program: String = rust(&["src/app", "src/front"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
     // Only what stands in quotes can be a class.
     used.extend(program.replace("\\\"", "").replace("'\"'", "").split('"').skip(1).step_by(2).flat_map(words));
     // `format!("m{count}")` makes m1, m2 and so on.

@@ -33,6 +33,8 @@ pub enum Moment {
     Split,
 
     // ---- what holds the record up
+    /// The producer has yet to reach its leader. This is only told where there would be no caption otherwise.
+    Searching,
     /// It needs a broker that is off.
     Waiting,
     /// It needs a broker that is starting.
@@ -68,7 +70,7 @@ impl Moment {
         match self {
             Sent | Refused => &["key", "partition"],
             Appended | Copied | Committed | Delivered => &["key", "partition", "offset", "broker"],
-            Failed | Waiting => &["key"],
+            Failed | Searching | Waiting => &["key"],
             Delayed => &["key", "broker"],
             Together | Offline => &["partition"],
             Apart | Split => &[],

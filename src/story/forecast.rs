@@ -321,8 +321,14 @@ impl<'a> Observer<'a> {
             offline,
             of(Moment::Starting, &|broker| !is_off(world, broker) && self.unsynced.contains(&broker)),
             of(Moment::Down, &|broker| is_switched(broker) && is_off(world, broker) && is_fenced(world, broker)),
+            self.is_searching(world).then(|| (Moment::Searching, self.subject())),
         ];
         states.into_iter().flatten().collect()
+    }
+
+    fn is_searching(&self, world: &World) -> bool {
+        let is_unsent = |record| sent(world, record).is_none_or(|sent| matches!(sent.answer, Answer::Sent { .. }));
+        !self.is_muted && !self.has_failed && self.record().is_some_and(is_unsent)
     }
 
     /// Why the record has no ack, if that is because of a broker.

@@ -169,6 +169,7 @@ impl Beats {
             Event::Change(moment, subject) if has_words(moment) => self.push(at, Caption::Moment(moment, subject), Kind::Lasting),
             Event::Change(..) => {}
             Event::State(states) => match states.into_iter().find(|(moment, _)| has_words(*moment)) {
+                Some((Moment::Searching, _)) if self.all.last().is_some_and(|last| last.kind != Kind::State) => {}
                 Some((moment, subject)) => self.push(at, Caption::Moment(moment, subject), Kind::State),
                 None if self.all.last().is_some_and(|last| last.kind == Kind::State) => self.push(at, Caption::Blank, Kind::State),
                 None => {}
@@ -190,7 +191,8 @@ impl Beats {
     fn travel(&mut self, arrival: Micros, moment: Moment, subject: Subject) {
         let mut from = (arrival - LEAD_IN).max(self.settled_until);
         // States on the record's way are not worth an interruption, and a way is better than no caption.
-        let is_covered = |last: &Beat, from| last.from >= from || last.caption == Caption::Blank && last.from >= self.settled_until;
+        let is_filler = |caption: &Caption| matches!(caption, Caption::Blank | Caption::Moment(Moment::Searching, _));
+        let is_covered = |last: &Beat, from| last.from >= from || is_filler(&last.caption) && last.from >= self.settled_until;
         while let Some(covered) = self.all.pop_if(|last| last.kind == Kind::State && is_covered(last, from)) {
             from = from.min(covered.from);
         }

@@ -12,6 +12,16 @@ use std::path::Path;
 const CHECK: &str = "const { violations } = await axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'], resultTypes: ['violations'] });
     return violations.map(({ id, nodes }) => `${id}, ${nodes.length} times: ${nodes[0].html} ${nodes[0].failureSummary}`)";
 
+/// Puts axe into the open page.
+pub(crate) fn load(browser: &Browser) -> Outcome {
+    let axe = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/axe/node_modules/axe-core/axe.min.js");
+    browser.js(&std::fs::read_to_string(&axe).map_err(|e| format!("{}: {e}; run: cargo xtask test", axe.display()))?).map(|_| ())
+}
+
+pub(crate) fn violations(browser: &Browser) -> Result<Vec<String>, String> {
+    Ok(browser.js(CHECK)?.as_array().into_iter().flatten().map(|rule| rule.to_string()).collect())
+}
+
 /// Waits for a button, and presses it.
 fn press(browser: &Browser, name: &str) -> Outcome {
     browser.wait_for(&format!("const button = one('button', {name:?}); button?.focus(); return document.activeElement === button"))?;
@@ -20,13 +30,11 @@ fn press(browser: &Browser, name: &str) -> Outcome {
 
 fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     let (browser, site) = open(options)?;
-    let axe = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/axe/node_modules/axe-core/axe.min.js");
-    browser.js(&std::fs::read_to_string(&axe).map_err(|e| format!("{}: {e}; run: cargo xtask test", axe.display()))?)?;
+    load(&browser)?;
     let mut broken = Vec::new();
     let mut check = |view: &str, is_there: &str| -> Outcome {
         browser.wait_for(&format!("return !!({is_there})"))?;
-        let found = browser.js(CHECK)?;
-        broken.extend(found.as_array().into_iter().flatten().map(|rule| format!("{view}: {rule}")));
+        broken.extend(violations(&browser)?.iter().map(|rule| format!("{view}: {rule}")));
         Ok(())
     };
     check("the opening scene", "caption()")?;

@@ -9,6 +9,7 @@ mod clients;
 mod driver;
 mod mutants;
 mod needs;
+mod pictures;
 #[cfg(feature = "record")]
 mod record;
 mod serve;
@@ -30,7 +31,8 @@ cargo xtask clients [NAME...] [--kafka | --bootstrap HOST:PORT]  run stock clien
 cargo xtask clients --failures | --speed | --franz-tests         run them while brokers die; measure them; run franz-go's own tests
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
 cargo xtask mutants [NAME...]                                    see whether the search finds what is lost without a rule of replication
-cargo xtask shot [--out FOLDER]                                  take screenshots of dist/ in every size, language and theme
+cargo xtask shot [--out FOLDER]                                  take screenshots of the lab in dist/ in every size, language and theme
+cargo xtask pictures                                             record the README's animation and the preview images
 cargo xtask bench-page                                           measure the page's frames with many messages in flight
 cargo xtask bench-search                                         measure the search natively and in a worker, beside a Stateright model
 cargo xtask record FILE...                                       run scenarios on a real Kafka cluster and write its answers into them
@@ -106,6 +108,7 @@ fn run(given: &[String]) -> Result<(), String> {
         "clients" => clients::run(rest),
         "mutants" => mutants::run(rest),
         "record" => record(rest),
+        "pictures" => Arguments::read(rest, &[], &[]).and_then(|_| pictures::run()),
         "bench-page" => Arguments::read(rest, &[], &[]).and_then(|_| shot::bench()),
         "bench-search" => Arguments::read(rest, &[], &[]).and_then(|_| bench_search::run()),
         "shot" => {

@@ -120,7 +120,19 @@ pub fn bench() -> Result<(), String> {
         println!("{flights:>8}   {page}   {bare}");
     }
     many()?;
+    front_page()?;
     two_racks()
+}
+
+/// The front page is scrolled through while its figures play.
+fn front_page() -> Result<(), String> {
+    let (browser, site) = open(&Options::default())?;
+    browser.go(&site.address)?;
+    browser.wait_for("return document.documentElement.dataset.program === 'ready'")?;
+    browser.js("for (const send of document.querySelectorAll('[data-press=send]')) if (send.checkVisibility()) send.click()")?;
+    let scroll = "const scroll = () => (scrollBy({ top: 30, behavior: 'instant' }), frame(scroll)); scroll();";
+    println!("the front page, scrolled: {}", measure(&browser, scroll)?);
+    Ok(())
 }
 
 /// The opening scene beside itself with `acks=1`.

@@ -1,0 +1,237 @@
+//! The front page: its first screen, its whole story, how it loads, and its ways into the lab.
+
+use super::driver::{Browser, Options, Site, key};
+use super::{Outcome, STANDS, axe, ensure, site};
+use kafka_playground::lab::link;
+use kafka_playground::lab::player::{OPENING, Player};
+use kafka_playground::text::Lang;
+use serde_json::json;
+
+const READY: &str = "return document.documentElement.dataset.program === 'ready'";
+/// `figure(name)` is a figure, `control(name, press)` one of its visible controls, and `said(name)` its caption.
+const FIGURES: &str = "
+    const figure = (name) => document.querySelector(`[data-figure='${name}']`);
+    const control = (name, press) => [...figure(name).querySelectorAll(`[data-press='${press}']`)].find((one) => one.getClientRects().length);
+    const said = (name) => figure(name).querySelector('[data-caption]').textContent;";
+
+fn options(lang: Lang) -> Options {
+    Options { language: lang.pick("en-US", "ko-KR"), ..Options::default() }
+}
+
+/// Opens the site's root, from where a Korean browser is led on to the Korean page.
+fn open(options: &Options) -> Result<(Browser, Site), String> {
+    let (site, browser) = (Site::serve(&site())?, Browser::start(options)?);
+    browser.go(&site.address)?;
+    browser.wait_for(READY)?;
+    Ok((browser, site))
+}
+
+fn wait(browser: &Browser, condition: &str) -> Outcome {
+    browser.wait_for(&format!("{FIGURES} return !!({condition})")).map(|_| ())
+}
+
+/// Presses a control of a figure with the keyboard.
+fn press(browser: &Browser, figure: &str, control: &str) -> Outcome {
+    let control = format!("control('{figure}', '{control}')");
+    wait(browser, &format!("({control}?.focus(), document.activeElement === {control})"))?;
+    browser.press(&[" "])
+}
+
+#[test]
+fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
+    // Why: a stranger who meets a cockpit leaves.
+    const COUNT: &str = "
+        const isInView = (area) => area.width > 1 && area.top < innerHeight;
+        const controls = [...document.querySelectorAll('a, button, input')].filter((control) => isInView(control.getBoundingClientRect()));
+        const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+        let words = 0;
+        while (texts.nextNode()) {
+            const { data, parentElement } = texts.currentNode;
+            const isShown = parentElement.checkVisibility({ visibilityProperty: true }) && isInView(parentElement.getBoundingClientRect());
+            if (isShown) words += data.match(/[^\\s.,]+/g)?.length ?? 0;
+        }
+        const fits = figure('first').getBoundingClientRect().bottom <= innerHeight + 1 && document.documentElement.scrollWidth <= innerWidth;
+        return [controls.length, words, fits];";
+    for lang in [Lang::En, Lang::Ko] {
+        for size in [(1366, 768), (390, 664)] {
+            let (browser, _site) = open(&Options { size, ..options(lang) })?;
+            wait(&browser, &format!("document.documentElement.lang === '{}'", lang.tag()))?;
+            let counted = browser.js(&format!("{FIGURES} {COUNT}"))?;
+            let (controls, words) = (counted[0].as_u64().unwrap_or(0), counted[1].as_u64().unwrap_or(0));
+            println!("{lang:?} at {size:?}: {controls} controls, {words} words");
+            ensure((8..=15).contains(&controls) && (40..=90).contains(&words) && counted[2] == true, || format!("{lang:?} {size:?}: {counted}"))?;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_record_flows_and_survives_its_leader() -> Outcome {
+    // Why: this is what the page is for.
+    let (browser, _site) = open(&Options::default())?;
+    press(&browser, "first", "send")?;
+    wait(&browser, "said('first').startsWith('apple goes to broker 2.') && figure('first').querySelector('[data-lane=\"1\"]')")?;
+    wait(&browser, "said('first').startsWith('Each follower') && all('img', 'Broker 2')[0].ariaLabel.includes('leader: apple (not committed)')")?;
+    wait(&browser, "one('img', 'Producer: apple stored') && all('img', 'Consumer, has read: apple', figure('first')).length === 2")?;
+    press(&browser, "first", "switch-2")?;
+    wait(&browser, "said('first').startsWith('Broker 2 has gone silent.') && one('img', 'Controller waits') && one('button', 'Skip')")?;
+    press(&browser, "first", "step")?;
+    wait(&browser, "said('first').startsWith('Broker 3 takes over') && one('img', 'Broker 3').ariaLabel.includes('1, leader: apple')")?;
+    ensure(browser.console()?.is_empty(), || "the console is not empty".into())?;
+
+    browser.click("one('a', 'Open this in the lab')")?;
+    browser.wait_for(STANDS)?;
+    browser.wait_for("const { playing, topics } = playground.state(); return !playing && topics.orders[1].leader === 3").map(|_| ())
+}
+
+/// Goes through every figure with the keyboard and without motion, and has axe look at the page before, in between and after.
+fn whole_story(lang: Lang, options: &Options) -> Outcome {
+    // A figure, its presses, and its last caption. "Next" and the steps are pressed for as long as they are offered.
+    let figures: [(&str, &[&str], [&str; 2]); 9] = [
+        ("first", &["choose-1", "send", "switch-1", "switch-1"], ["Broker 1 is back", "1번 브로커가 돌아왔고"]),
+        ("log", &["send", "again"], ["The bookmark goes back", "책갈피를 0번으로"]),
+        ("alone", &["switch-1", "send", "switch-1"], ["fig is stored and read", "fig 레코드가 저장되고"]),
+        ("copies", &["send"], ["Only now does the producer", "이제야 프로듀서가"]),
+        ("failover", &["step"], ["It follows now", "팔로워가 되어"]),
+        ("keys", &["choose-3", "send"], ["mango is in partition 1", "mango 레코드는 2번 브로커"]),
+        ("no-key", &["send", "choose-1", "send"], ["Each went to another", "모두 다른 파티션으로"]),
+        ("groups", &["step", "send"], ["Billing got each order once", "billing도 shipping도"]),
+        ("acks", &["step"], ["plum is gone for good", "plum은 완전히"]),
+    ];
+    let (browser, _site) = open(&Options { still: true, ..options.clone() })?;
+    axe::load(&browser)?;
+    let mut broken = axe::violations(&browser)?;
+    for (name, presses, [en, ko]) in figures {
+        for control in presses {
+            press(&browser, name, control)?;
+            for _ in 0..30 {
+                let offered = format!("{FIGURES} return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''");
+                match browser.js(&offered)?.as_str() {
+                    Some("answer") => {
+                        // The button that was pressed is gone, and has left its focus to the first answer.
+                        wait(&browser, "document.activeElement.hasAttribute('data-answer')")?;
+                        broken.extend(axe::violations(&browser)?);
+                        browser.press(&[key::ENTER])?;
+                    }
+                    Some("step") => press(&browser, name, "step")?,
+                    _ => break,
+                }
+            }
+        }
+        wait(&browser, &format!("said('{name}').includes('{}') && figure('{name}').contains(document.activeElement)", lang.pick(en, ko)))?;
+    }
+    broken.extend(axe::violations(&browser)?);
+    broken.extend(browser.console()?);
+    ensure(broken.is_empty(), || broken.join("\n"))
+}
+
+#[test]
+fn the_whole_story_in_english_by_keyboard() -> Outcome {
+    whole_story(Lang::En, &options(Lang::En))
+}
+
+#[test]
+fn the_whole_story_in_korean_on_a_dark_phone() -> Outcome {
+    whole_story(Lang::Ko, &Options { size: (360, 780), dark: true, ..options(Lang::Ko) })
+}
+
+#[test]
+fn the_story_can_be_read_without_javascript() -> Outcome {
+    // Why: search engines and careful readers get the text, the pictures, and what each figure would have said.
+    let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
+    browser.cdp("Emulation.setScriptExecutionDisabled", &json!({"value": true}))?;
+    for (address, title, caption) in [("", "How Kafka works", "plum is gone for good"), ("ko/", "Kafka는 어떻게", "plum은 완전히 사라졌습니다")] {
+        browser.go(&format!("{}{address}", site.address))?;
+        let found = browser.js(&format!(
+            "const pictures = [...document.querySelectorAll('figure')].filter((figure) => all('img', '', figure).length > 1);
+             const preview = document.querySelector('[property=\"og:image\"]').content.endsWith(`preview-${{document.documentElement.lang}}.png`);
+             return [pictures.length, all('button').length, document.title.startsWith('{title}'), document.body.innerText.includes('{caption}'), preview]"
+        ))?;
+        ensure(found == json!([9, 0, true, true, true]), || format!("/{address}: {found}"))?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_figure_out_of_view_asks_for_no_frames() -> Outcome {
+    // Why: a reader further down must not pay with their battery, nor miss what the figure tells meanwhile.
+    const FRAMES: &str = "
+        const frame = window.requestAnimationFrame;
+        let asked = 0;
+        await new Promise((done) => setTimeout(done, 500));
+        window.requestAnimationFrame = (draw) => (asked++, frame(draw));
+        await new Promise((done) => setTimeout(done, 700));
+        window.requestAnimationFrame = frame;
+        return asked;";
+    let (browser, _site) = open(&Options::default())?;
+    ensure(browser.js(FRAMES)? == 0, || "an untouched page asks for frames".into())?;
+    press(&browser, "first", "send")?;
+    browser.wait_for(FRAMES)?;
+    browser.js("scrollTo({ top: 5000, behavior: 'instant' })")?;
+    browser.wait_for(&FRAMES.replace("return asked", "return asked === 0"))?;
+    wait(&browser, "!one('img', 'Producer: apple stored')")?;
+    browser.js("scrollTo({ top: 0, behavior: 'instant' })")?;
+    wait(&browser, "one('img', 'Producer: apple stored')")
+}
+
+#[test]
+fn loading_shows_its_progress_and_keeps_a_press() -> Outcome {
+    // Why: on a slow line the page must not look broken, and a click on Send must not be in vain.
+    let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
+    let line = |bytes: i64| json!({"offline": false, "latency": 0, "downloadThroughput": bytes, "uploadThroughput": -1});
+    browser.cdp("Network.enable", &json!({}))?;
+    browser.cdp("Network.emulateNetworkConditions", &line(500_000))?;
+    browser.go(&site.address)?;
+    wait(&browser, "/Loading [1-9]/.test(control('first', 'send')?.textContent) && figure('first').innerText.includes('on its way')")?;
+    press(&browser, "first", "choose-2")?;
+    press(&browser, "first", "send")?;
+    browser.cdp("Network.emulateNetworkConditions", &line(-1))?;
+    wait(&browser, "one('img', 'Producer: fig') && document.activeElement === control('first', 'send')")
+}
+
+#[test]
+fn a_failed_load_says_so() -> Outcome {
+    let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
+    browser.block("*.wasm")?;
+    browser.go(&site.address)?;
+    wait(&browser, "figure('first').innerText.includes('could not be loaded')")?;
+    browser.block("nothing")?;
+    browser.click("one('button', 'Try again')")?;
+    browser.wait_for(READY).map(|_| ())
+}
+
+#[test]
+fn old_links_and_frames_lead_to_the_lab() -> Outcome {
+    // Why: links to runs were shared when the lab stood at the front page's address.
+    let (site, browser) = (Site::serve(&site())?, Browser::start(&options(Lang::Ko))?);
+    let player = Player::open(&format!("{OPENING}kill 2\nwait 12s\n")).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    for query in ["", "?embed"] {
+        browser.go("about:blank")?;
+        browser.go(&format!("{}{query}#{}", site.address, link::link(&player.lab, "", "")))?;
+        browser.wait_for(STANDS)?;
+        browser.wait_for(&format!("return playground.state().topics.orders[1].leader === 3 && location.search === '{query}'"))?;
+    }
+    Ok(())
+}
+
+#[test]
+fn the_front_page_brings_the_lab_along_for_use_offline() -> Outcome {
+    let (browser, site) = open(&Options::default())?;
+    browser.wait_for("return !!navigator.serviceWorker.controller")?;
+    let (korean, lab) = (format!("{}ko/", site.address), site.lab());
+    drop(site);
+    browser.go(&korean)?;
+    browser.wait_for(&format!("{READY} && document.documentElement.lang === 'ko'"))?;
+    browser.go(&format!("{lab}?lang=ko"))?;
+    browser.wait_for(STANDS).map(|_| ())
+}
+
+#[test]
+fn a_figure_has_a_page_for_embedding() -> Outcome {
+    let (browser, site) = open(&Options::default())?;
+    browser.js(&format!("{FIGURES} one('a', 'Embed', figure('keys')).click()"))?;
+    let frame = format!("<iframe src=\"{}figures/keys.html\"", site.address);
+    wait(&browser, &format!("one('textbox', 'Paste this')?.value.startsWith('{frame}') && document.documentElement.dataset.program === 'ready'"))?;
+    press(&browser, "keys", "send")?;
+    wait(&browser, "said('keys').startsWith('The producer turns apple')")
+}

@@ -1,0 +1,78 @@
+//! `cargo xtask pictures`: records the README's animation and the preview images from the first screen.
+
+use crate::driver::{Browser, Options, Site};
+use crate::{build, needs, test};
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+/// The time between two frames of the animation, in milliseconds.
+const FRAME_MS: u32 = 100;
+/// The animation plays this many times faster than the page.
+const SPEED: u32 = 2;
+/// Takes over the page's clock, so that a slow screenshot loses no frame. `advance(ms)` is true if anything still moves.
+const CLOCK: &str = "
+    let [now, waiting] = [0, []];
+    window.requestAnimationFrame = (draw) => waiting.push(draw);
+    window.advance = async (ms) => {
+        for (const end = now + ms; now < end; ) {
+            now += 50;
+            waiting.splice(0).forEach((draw) => draw(now));
+            await new Promise((done) => setTimeout(done));
+        }
+        return waiting.length > 0;
+    };";
+
+pub fn run() -> Result<(), String> {
+    if let Some(missing) = needs::missing(&[("convert", "imagemagick")]).first() {
+        return Err(format!("found no {missing}; install it"));
+    }
+    test::provide_browser()?;
+    build::site(&build::quick_site(), build::QUICK)?;
+    let site = Site::serve(&build::quick_site())?;
+    let www = build::root().join("www");
+    for (address, language) in [("", "en"), ("ko/", "ko")] {
+        let browser = open(&format!("{}{address}", site.address), (1200, 630))?;
+        press(&browser, "send")?;
+        // The second caption, with the copies on their way.
+        browser.js("const first = caption().textContent; while (caption().textContent === first) await advance(50); await advance(300)")?;
+        save(&browser, &www.join(format!("preview-{language}.png")))?;
+    }
+
+    let (browser, folder) = (open(&site.address, (1100, 680))?, build::target().join("frames"));
+    _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+    let mut convert = Command::new("convert");
+    let mut count = 0;
+    let mut frame = |shown_ms: u32| {
+        let file = folder.join(format!("{count}.png"));
+        count += 1;
+        convert.args(["-delay", &(shown_ms / 10).to_string()]).arg(&file);
+        save(&browser, &file)
+    };
+    frame(1_500)?;
+    for control in ["send", "switch-2"] {
+        press(&browser, control)?;
+        while browser.js(&format!("return advance({})", FRAME_MS * SPEED))? == true {
+            frame(FRAME_MS)?;
+        }
+        frame(2_500)?;
+    }
+    build::run("writing the animation", convert.args(["+dither", "-fuzz", "2%", "-layers", "optimize"]).arg(www.join("first-screen.gif")))
+}
+
+fn open(address: &str, size: (u32, u32)) -> Result<Browser, String> {
+    let browser = Browser::start(&Options { size, ..Options::default() })?;
+    browser.go(address)?;
+    browser.wait_for("return document.documentElement.dataset.program === 'ready'")?;
+    browser.js(CLOCK)?;
+    Ok(browser)
+}
+
+fn press(browser: &Browser, control: &str) -> Result<(), String> {
+    browser.js(&format!("document.querySelector('[data-press={control}]').click()")).map(|_| ())
+}
+
+fn save(browser: &Browser, file: &Path) -> Result<(), String> {
+    fs::write(file, browser.screenshot()?).map_err(|e| format!("{}: {e}", file.display()))
+}
