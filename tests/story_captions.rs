@@ -164,6 +164,8 @@ impl Screen<'_> {
             };
             cluster.partitions().all(|column| column.isr.contains(&broker) && has_all(column))
         };
+        // "Nothing that was stored is lost."
+        ensure!(cluster.health.lost_after_ack == 0);
         match moment {
             Moment::Silent => ensure!(self.is_off(broker) && !self.is_fenced(broker)),
             Moment::Fenced | Moment::Down => ensure!(self.is_off(broker) && self.is_fenced(broker)),
@@ -172,7 +174,8 @@ impl Screen<'_> {
                 ensure!(subject.partition.is_some_and(|of| self.column(of).leader.is_none()));
                 ensure!(cluster.brokers.iter().any(|broker| self.is_off(broker.id)));
             }
-            Moment::Starting => ensure!(!self.is_off(broker) && (self.is_starting(subject.broker) || !is_in_sync(broker))),
+            Moment::Starting => ensure!(self.is_starting(subject.broker)),
+            Moment::Behind => ensure!(!self.is_off(broker) && !self.is_starting(subject.broker) && !is_in_sync(broker)),
             Moment::Synced => ensure!(!self.is_off(broker) && is_in_sync(broker)),
             Moment::Together | Moment::Apart | Moment::Split => {
                 let sends = self.playback.lab().world().ledger.sends(cluster.producers[0].node);
@@ -333,8 +336,9 @@ fn the_first_screen_tells_the_truth() {
     use Moment::*;
     let seen = visit("first", 0..1_000);
     // Otherwise the presses would be too tame to prove anything.
-    let expected =
-        [Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Synced];
+    let expected = [
+        Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Behind, Synced,
+    ];
     assert_eq!(expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(), [] as [&Moment; 0], "these were never told");
 }
 
@@ -369,6 +373,18 @@ fn ten_quick_clicks_make_ten_records_flow() {
     }
     assert!(playback.is_finished());
     assert_eq!(flown.len(), 20, "each of two consumers is seen to get ten records");
+}
+
+#[test]
+fn a_delivered_record_is_not_told_again_after_an_election() {
+    // On the very path that the page suggests, the election's caption once gave way to one about the record from before.
+    let playback = crate::story::start(&front_page(Lang::En), "first");
+    let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
+    for press in [Press::Action(0), Press::Switch(2)] {
+        visit.press(press);
+        visit.watch(LONGEST_PLAY);
+    }
+    assert!(matches!(visit.playback.caption(), Caption::Moment(Moment::Elected, _)), "{:?}", visit.playback.caption());
 }
 
 #[test]

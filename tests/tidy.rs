@@ -444,7 +444,8 @@ fn every_class_of_the_style_sheets_is_used() {
     let words = |text: &str| -> Vec<String> { text.split(|c| !is_word(c) && c != '-').map(str::to_owned).collect() };
     let pages = files("www", &[".js", ".html"]).into_iter().map(|(_, text)| text).chain([read("index.html")]);
     let mut used: BTreeSet<String> = pages.flat_map(|text| words(&text)).collect();
-    let program: String = rust(&["src/app", "src/front"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
+    let program: String =
+        rust(&["src/app", "src/front"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
     // Only what stands in quotes can be a class.
     used.extend(program.replace("\\\"", "").replace("'\"'", "").split('"').skip(1).step_by(2).flat_map(words));
     // `format!("m{count}")` makes m1, m2 and so on.

@@ -77,7 +77,9 @@ impl Article {
                 reader.read_front_matter(&plain(&events))?;
             }
             _ => {
-                return Err(reader.error(1, "found no front matter, expected `title:`, `description:` and `onward:` between lines of `---`"));
+                return Err(
+                    reader.error(1, "found no front matter, expected `title:`, `description:` and `onward:` between lines of `---`")
+                );
             }
         }
         let headline = match blocks.next() {

@@ -53,8 +53,10 @@ pub enum Moment {
     Down,
     /// A partition has no leader, and a broker is off.
     Offline,
-    /// A broker is on, but not yet in sync.
+    /// A broker is on, but doesn't serve requests yet.
     Starting,
+    /// A broker runs again, but is not in sync yet.
+    Behind,
     /// A broker is back in the ISR of all its partitions.
     Synced,
 }
@@ -75,7 +77,7 @@ impl Moment {
             Together | Offline => &["partition"],
             Apart | Split => &[],
             Elected => &["partition", "broker"],
-            Silent | Fenced | Down | Starting | Synced => &["broker"],
+            Silent | Fenced | Down | Starting | Behind | Synced => &["broker"],
         }
     }
 }

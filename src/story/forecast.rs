@@ -181,7 +181,8 @@ impl<'a> Observer<'a> {
             state: None,
         };
         if focus.is_record_older {
-            observer.arrival(world);
+            // How far it had come is no news, even if its leader has just been switched off.
+            observer.reached = observer.stage(world).map(|(moment, sent, _)| (moment, sent.appended));
         }
         observer
     }
@@ -195,7 +196,7 @@ impl<'a> Observer<'a> {
             self.has_failed = true;
             events.push(Event::Change(Moment::Failed, self.subject()));
         }
-        let arrival = self.arrival(world);
+        let arrival = self.arrival(world, facts);
         events.extend(arrival.filter(|_| !self.is_muted));
         events.extend(self.spread(world));
         let state = self.state(world);
@@ -247,8 +248,8 @@ impl<'a> Observer<'a> {
         events
     }
 
-    /// The record's furthest moment, if that is news.
-    fn arrival(&mut self, world: &World) -> Option<Event> {
+    /// How far the record has come, and its leader, unless that is off or lacks the record.
+    fn stage<'w>(&self, world: &'w World) -> Option<(Moment, &'w Sent, Option<i32>)> {
         let sent = sent(world, self.record().filter(|_| !self.has_failed)?)?;
         let state = world.metadata()?.partition(&sent.partition)?;
         let has_it = |broker: &i32| {
@@ -261,8 +262,6 @@ impl<'a> Observer<'a> {
         let mut followers = state.replicas.iter().filter(|id| **id != state.leader && !is_fenced(world, **id)).peekable();
         let moment = match sent.appended {
             None => Moment::Sent,
-            // After an election the producer sends it again.
-            Some(_) if !has_it(&state.leader) || !is_running(world, state.leader) => return None,
             Some(at) if world.ledger.is_committed(&sent.partition, at) => {
                 let is_delivered =
                     matches!(sent.answer, Answer::Acknowledged(_) | Answer::Unasked) && is_read(world, &sent.partition, at.offset + 1);
@@ -271,15 +270,26 @@ impl<'a> Observer<'a> {
             Some(_) if followers.peek().is_some() && followers.all(|id| is_running(world, *id) && has_it(id)) => Moment::Copied,
             Some(_) => Moment::Appended,
         };
+        Some((moment, sent, Some(state.leader).filter(|leader| has_it(leader) && is_running(world, *leader))))
+    }
+
+    /// The record's furthest moment, if that is news.
+    fn arrival(&mut self, world: &World, facts: &[&Entry]) -> Option<Event> {
+        // Without a leader that has it, the producer will send it again.
+        let (moment, sent, leader) = self.stage(world).filter(|(moment, _, leader)| *moment == Moment::Sent || leader.is_some())?;
         let before = self.reached.filter(|(_, at)| *at == sent.appended).map(|(moment, _)| moment);
         if before >= Some(moment) {
             return None;
         }
         self.reached = Some((moment, sent.appended));
+        // When the one follower that lacked it is fenced, all have it, although none fetches it.
+        if moment == Moment::Copied && !facts.iter().any(|entry| matches!(entry.fact, Fact::Replicated { .. })) {
+            return None;
+        }
         // A single replica commits a record by appending it.
         let moment = if before.is_none() && moment == Moment::Committed { Moment::Appended } else { moment };
         let (partition, offset) = (Some(sent.partition.partition), sent.appended.map(|at| at.offset));
-        Some(Event::Arrival(moment, Subject { partition, offset, broker: offset.and(Some(state.leader)), ..self.subject() }))
+        Some(Event::Arrival(moment, Subject { partition, offset, broker: leader, ..self.subject() }))
     }
 
     /// Where several records went, once all have their acks.
@@ -310,16 +320,22 @@ impl<'a> Observer<'a> {
         };
         let is_booting = |broker| !is_off(world, broker) && !is_running(world, broker);
         let is_switched = |broker| self.is_muted && Some(broker) == self.focus.broker;
-        let offline = partitions(world).find(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
+        let obstacle = self.obstacle(world).filter(|_| !self.is_muted);
+        let own = self.record().and_then(|record| sent(world, record)).map(|sent| &sent.partition);
+        let offline = partitions(world).filter(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
+        let offline = offline.min_by_key(|(partition, _)| Some(partition) != own);
+        // In a cluster, a partition without a leader tells more than that a record waits.
+        let is_cause = offline.as_ref().is_some_and(|(partition, _)| brokers.len() > 1 && own.is_none_or(|own| own == partition));
         let offline =
             offline.map(|(partition, _)| (Moment::Offline, Subject { partition: Some(partition.partition), ..Subject::default() }));
         let states = [
-            self.obstacle(world).filter(|_| !self.is_muted),
+            offline.clone().filter(|_| is_cause && matches!(obstacle, Some((Moment::Waiting, _)))),
+            obstacle,
             of(Moment::Starting, &|broker| is_switched(broker) && is_booting(broker)),
             of(Moment::Silent, &|broker| is_off(world, broker) && !is_fenced(world, broker)),
             of(Moment::Starting, &is_booting),
             offline,
-            of(Moment::Starting, &|broker| !is_off(world, broker) && self.unsynced.contains(&broker)),
+            of(Moment::Behind, &|broker| is_running(world, broker) && self.unsynced.contains(&broker)),
             of(Moment::Down, &|broker| is_switched(broker) && is_off(world, broker) && is_fenced(world, broker)),
             self.is_searching(world).then(|| (Moment::Searching, self.subject())),
         ];

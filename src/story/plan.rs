@@ -9,6 +9,9 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 const LEAD_IN: Micros = 50 * MILLISECOND;
 /// How long a message is seen flying, in real microseconds.
 const FLIGHT: Micros = 900_000;
+/// Where many messages fly under one caption, they share this much real time, but each gets no less than the minimum.
+const FLIGHTS_PER_CAPTION: Micros = 5 * SECOND;
+const MIN_FLIGHT: Micros = 350_000;
 /// How long a stretch without flights takes on the screen, in real microseconds: one within [`LEAD_IN`], and any other.
 const SHORT_SILENCE: Micros = 150_000;
 const LONG_SILENCE: Micros = SECOND;
@@ -124,6 +127,7 @@ impl Plan {
     fn set_speeds(&mut self, start: Micros, mut flights: Vec<std::ops::Range<Micros>>) {
         let rate = |cluster: Micros, real: Micros| (cluster as Rate * REAL_TIME / real as Rate).max(1);
         flights.retain(|flight| !flight.is_empty());
+        let on_screen = (FLIGHTS_PER_CAPTION * self.beats.len() as Micros / flights.len().max(1) as Micros).clamp(MIN_FLIGHT, FLIGHT);
         let edges = flights.iter().flat_map(|flight| [flight.start, flight.end]);
         let mut stops: Vec<Micros> = edges.chain(self.beats.iter().map(|beat| beat.from)).chain([self.end]).collect();
         stops.extend(self.fencings.iter().map(|(at, _)| *at));
@@ -134,7 +138,7 @@ impl Plan {
         for until in stops {
             let shortest = flights.iter().filter(|flight| flight.contains(&from)).map(|flight| flight.end - flight.start).min();
             let (motion, rate) = match shortest {
-                Some(flight) => (Motion::Flights, rate(flight, FLIGHT)),
+                Some(flight) => (Motion::Flights, rate(flight, on_screen)),
                 None if until - from <= LEAD_IN => (Motion::Silence, rate(until - from, SHORT_SILENCE).max(rate(3 * MILLISECOND, FLIGHT))),
                 None if self.next_fencing(from).is_some() => (Motion::Countdown, REAL_TIME),
                 None => (Motion::Silence, rate(until - from, LONG_SILENCE).max(REAL_TIME)),
@@ -169,11 +173,23 @@ impl Beats {
             Event::Change(moment, subject) if has_words(moment) => self.push(at, Caption::Moment(moment, subject), Kind::Lasting),
             Event::Change(..) => {}
             Event::State(states) => match states.into_iter().find(|(moment, _)| has_words(*moment)) {
-                Some((Moment::Searching, _)) if self.all.last().is_some_and(|last| last.kind != Kind::State) => {}
+                Some((moment, subject)) if !self.may_interrupt(moment, &subject) => {}
                 Some((moment, subject)) => self.push(at, Caption::Moment(moment, subject), Kind::State),
                 None if self.all.last().is_some_and(|last| last.kind == Kind::State) => self.push(at, Caption::Blank, Kind::State),
                 None => {}
             },
+        }
+    }
+
+    /// Whether a state is worth replacing a caption that is still true.
+    fn may_interrupt(&self, moment: Moment, subject: &Subject) -> bool {
+        let was_told =
+            || self.all.iter().any(|beat| matches!(&beat.caption, Caption::Moment(told, of) if *told == moment && of == subject));
+        match moment {
+            _ if self.all.last().is_none_or(|last| last.kind == Kind::State) => true,
+            Moment::Searching => false,
+            Moment::Starting | Moment::Behind => !was_told(),
+            _ => true,
         }
     }
 

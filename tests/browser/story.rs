@@ -59,7 +59,9 @@ fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
             let counted = browser.js(&format!("{FIGURES} {COUNT}"))?;
             let (controls, words) = (counted[0].as_u64().unwrap_or(0), counted[1].as_u64().unwrap_or(0));
             println!("{lang:?} at {size:?}: {controls} controls, {words} words");
-            ensure((8..=15).contains(&controls) && (40..=90).contains(&words) && counted[2] == true, || format!("{lang:?} {size:?}: {counted}"))?;
+            ensure((8..=15).contains(&controls) && (40..=90).contains(&words) && counted[2] == true, || {
+                format!("{lang:?} {size:?}: {counted}")
+            })?;
         }
     }
     Ok(())
@@ -71,7 +73,10 @@ fn a_record_flows_and_survives_its_leader() -> Outcome {
     let (browser, _site) = open(&Options::default())?;
     press(&browser, "first", "send")?;
     wait(&browser, "said('first').startsWith('apple goes to broker 2.') && figure('first').querySelector('[data-lane=\"1\"]')")?;
-    wait(&browser, "said('first').startsWith('Each follower') && all('img', 'Broker 2')[0].ariaLabel.includes('leader: apple (not committed)')")?;
+    wait(
+        &browser,
+        "said('first').startsWith('Each follower') && all('img', 'Broker 2')[0].ariaLabel.includes('leader: apple (not committed)')",
+    )?;
     wait(&browser, "one('img', 'Producer: apple stored') && all('img', 'Consumer, has read: apple', figure('first')).length === 2")?;
     press(&browser, "first", "switch-2")?;
     wait(&browser, "said('first').startsWith('Broker 2 has gone silent.') && one('img', 'Controller waits') && one('button', 'Skip')")?;
@@ -105,7 +110,9 @@ fn whole_story(lang: Lang, options: &Options) -> Outcome {
         for control in presses {
             press(&browser, name, control)?;
             for _ in 0..30 {
-                let offered = format!("{FIGURES} return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''");
+                let offered = format!(
+                    "{FIGURES} return figure('{name}').querySelector('[data-answer]') ? 'answer' : control('{name}', 'step') ? 'step' : ''"
+                );
                 match browser.js(&offered)?.as_str() {
                     Some("answer") => {
                         // The button that was pressed is gone, and has left its focus to the first answer.
@@ -140,7 +147,9 @@ fn the_story_can_be_read_without_javascript() -> Outcome {
     // Why: search engines and careful readers get the text, the pictures, and what each figure would have said.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     browser.cdp("Emulation.setScriptExecutionDisabled", &json!({"value": true}))?;
-    for (address, title, caption) in [("", "How Kafka works", "plum is gone for good"), ("ko/", "Kafka는 어떻게", "plum은 완전히 사라졌습니다")] {
+    for (address, title, caption) in
+        [("", "How Kafka works", "plum is gone for good"), ("ko/", "Kafka는 어떻게", "plum은 완전히 사라졌습니다")]
+    {
         browser.go(&format!("{}{address}", site.address))?;
         let found = browser.js(&format!(
             "const pictures = [...document.querySelectorAll('figure')].filter((figure) => all('img', '', figure).length > 1);
@@ -231,7 +240,10 @@ fn a_figure_has_a_page_for_embedding() -> Outcome {
     let (browser, site) = open(&Options::default())?;
     browser.js(&format!("{FIGURES} one('a', 'Embed', figure('keys')).click()"))?;
     let frame = format!("<iframe src=\"{}figures/keys.html\"", site.address);
-    wait(&browser, &format!("one('textbox', 'Paste this')?.value.startsWith('{frame}') && document.documentElement.dataset.program === 'ready'"))?;
+    wait(
+        &browser,
+        &format!("one('textbox', 'Paste this')?.value.startsWith('{frame}') && document.documentElement.dataset.program === 'ready'"),
+    )?;
     press(&browser, "keys", "send")?;
     wait(&browser, "said('keys').startsWith('The producer turns apple')")
 }
