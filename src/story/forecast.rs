@@ -35,6 +35,8 @@ pub(super) enum Event {
     Arrival(Moment, Subject),
     /// Something has happened, and stays true.
     Change(Moment, Subject),
+    /// A broker was fenced or unfenced, so the picture has other followers than before.
+    NewFollowers,
     /// What holds from here on, the most important first. It is repeated behind every other event.
     State(Vec<(Moment, Subject)>),
 }
@@ -191,6 +193,9 @@ impl<'a> Observer<'a> {
     fn observe(&mut self, world: &World, facts: &[&Entry]) -> Vec<Event> {
         let mut events = self.changes(world, facts);
         self.is_muted &= events.is_empty();
+        if facts.iter().any(|entry| matches!(entry.fact, Fact::BrokerFenced { .. } | Fact::BrokerUnfenced { .. })) {
+            events.push(Event::NewFollowers);
+        }
         let is_failure = |entry: &&Entry| matches!(entry.fact, Fact::RecordFailed { record, .. } if Some(record) == self.record());
         if facts.iter().any(is_failure) {
             self.has_failed = true;

@@ -169,7 +169,7 @@ impl Beats {
             Event::Arrival(moment, subject) if has_words(moment) => self.travel(at, moment, subject),
             // Choosing a partition is part of the way to the leader.
             Event::Arrival(Moment::Sent, _) => {}
-            Event::Arrival(..) => self.settled_until = at,
+            Event::Arrival(..) | Event::NewFollowers => self.settled_until = at,
             Event::Change(moment, subject) if has_words(moment) => self.push(at, Caption::Moment(moment, subject), Kind::Lasting),
             Event::Change(..) => {}
             Event::State(states) => match states.into_iter().find(|(moment, _)| has_words(*moment)) {
