@@ -35,7 +35,7 @@ pub fn run() -> Result<(), String> {
         let browser = open(&format!("{}{address}", site.address), (1200, 630))?;
         press(&browser, "send")?;
         // The second caption, with the copies on their way.
-        browser.js("const first = caption().textContent; while (caption().textContent === first) await advance(50); await advance(300)")?;
+        browser.js("const first = caption().textContent; while (caption().textContent === first) await advance(50); await advance(450)")?;
         save(&browser, &www.join(format!("preview-{language}.png")))?;
     }
 
