@@ -91,7 +91,7 @@ fn consumer(layout: &Layout, card: Rect, consumer: &ConsumerView, group: Option<
     let (inset, gap, height) = layout.fold((12.0, 4.0, 27.0), (6.0, 3.0, 22.0));
     // The records stand beside the name on a flat card, and below it on others.
     let shelf = match (is_flat, group.is_some()) {
-        (true, _) => Rect::new(card.x + 76.0, card.y + 6.0, card.width - 82.0, height),
+        (true, _) => Rect::new(card.x + 86.0, card.y + 6.0, card.width - 92.0, height),
         (false, has_group) => {
             let top = card.y + layout.fold(if has_group { 57.0 } else { 52.0 }, 45.0);
             Rect::new(card.x + inset, top, card.width - 2.0 * inset, card.bottom() - top)
