@@ -1,16 +1,12 @@
-//! Kafka Playground: a deterministic simulation of Apache Kafka 4.4, and everything about it that needs no browser.
+//! What the pages of Kafka Playground show and say, without a browser: views of a cluster, texts in English and Korean, questions and stories.
 //!
-//! Modules in reading order; each may use those above it and never those below: `sim`, `kafka`, `world`, `lab`, `search`, `incident`, `scene`,
-//! `text`, `question`, `story`. `tests/tidy.rs` checks these directions.
+//! The simulation itself is in [`kafka_lab`], whose modules are re-exported here. Each module may use only those before it in this list:
+//! [`scene`], [`text`], [`question`], [`story`].
 #![forbid(unsafe_code)]
 
-pub mod incident;
-pub mod kafka;
-pub mod lab;
 pub mod question;
 pub mod scene;
-pub mod search;
-pub mod sim;
 pub mod story;
 pub mod text;
-pub mod world;
+
+pub use kafka_lab::{incident, kafka, lab, search, sim, world};

@@ -3,7 +3,8 @@
 //! Users judge by them whether their data is safe. The test reads them as a user would and compares them with logs, metadata and the responses
 //! that producers got, because asking `RecordLedger`, which the sentences come from, would repeat its mistakes.
 
-use crate::outside::{batch, produce_to};
+use kafka_playground::kafka::protocol::Api;
+use crate::stock_clients::{batch, produce_to};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::registration::PartitionRegistration;
 use kafka_playground::kafka::record::{Record, RecordBatch, RecordId, Records, TopicPartition};
@@ -128,7 +129,7 @@ impl Witness {
                     self.unanswered += 1;
                     self.no_ack_since.get_or_insert(entry.at);
                 }
-                Fact::RequestFailed { request, .. } if *request == "Produce" => self.unanswered -= 1,
+                Fact::RequestFailed { request, .. } if *request == Api::Produce => self.unanswered -= 1,
                 Fact::BatchAcknowledged { partition, base_offset, leader_epoch, .. } => {
                     self.unanswered -= 1;
                     self.no_ack_since = (self.unanswered > 0).then_some(entry.at);

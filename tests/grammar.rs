@@ -1,9 +1,10 @@
 //! The scenario language: commands print to lines that parse to the same command, errors suggest what was meant, and help and Tab know it all.
 
+use kafka_playground::world::error::ScenarioError;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kafka_playground::lab::player::{LineError, OPENING, Player};
+use kafka_playground::lab::player::{OPENING, Player};
 use kafka_playground::scene::complete::complete;
 use kafka_playground::scene::memory::Memory;
 use kafka_playground::scene::read::{ViewOptions, view};
@@ -292,13 +293,16 @@ fn errors_are_wholly_korean() {
         "lose response p1 1",
     ];
     let errors = lines.map(|line| (line, world.clone().line(line).expect_err(line)));
-    let no_cluster = Player::open("kill 1").expect_err("there is no cluster").1;
+    let no_cluster = Player::open("kill 1").expect_err("there is no cluster").cause;
     for (line, error) in errors.into_iter().chain([("kill 1", no_cluster)]) {
         let said = line_error(Lang::Ko, &error);
         let words = said.0.iter().filter(|piece| piece.kind == Kind::Plain).map(|piece| piece.text.as_str()).collect::<String>();
         assert!(words.ends_with('.') || said.text().ends_with('.'), "{line}: {}", said.text());
         assert!(!words.contains(|c: char| c.is_ascii_lowercase()), "{line}: {}", said.text());
-        assert!(matches!(error, LineError::Unreadable(_)) || !error.to_string().is_empty());
+        // The page and `Display` have separate English texts, which must say the same.
+        let unquoted = |text: String| text.replace(['"', '\\'], "");
+        let (on_page, displayed) = (unquoted(line_error(Lang::En, &error).text()), unquoted(error.to_string()));
+        assert!(displayed.contains(&on_page), "{line}: {displayed} is not {on_page}");
     }
 }
 
@@ -454,7 +458,7 @@ fn recorded_scenarios_print_byte_for_byte() {
     assert!(files.len() >= 60, "{} scenarios", files.len());
     for path in files {
         let text = fs::read_to_string(&path).expect("a scenario");
-        let script = Script::parse(&text).unwrap_or_else(|(line, error)| panic!("{}:{line}: {error}", path.display()));
+        let script = Script::parse(&text).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("{}:{line}: {error}", path.display()));
         assert_eq!(script.print(&script.expected()), text, "{}", path.display());
         for step in &script.steps {
             assert_eq!(Command::parse(&step.command.to_string()), Ok(step.command.clone()));

@@ -28,7 +28,7 @@ fn partition(topic: &str, number: i32) -> TopicPartition {
 /// Runs a scenario, then random lines among steps; `check` looks after every few steps, with the messages of each step seen by `watch`.
 fn storm(seed: u64, set_up: &str, lines: &[&str], mut watch: impl FnMut(&Lab), mut check: impl FnMut(&Lab)) {
     let mut player =
-        Player::open(&set_up.replace("SEED", &seed.to_string())).unwrap_or_else(|(line, error)| panic!("line {line}: {error}"));
+        Player::open(&set_up.replace("SEED", &seed.to_string())).unwrap_or_else(|error| panic!("{error}"));
     let mut rng = Rng::stream(seed, "inside");
     for _ in 0..120 {
         // What can't be done now is refused, or answered with an exception.

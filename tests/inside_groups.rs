@@ -19,7 +19,7 @@ use kafka_playground::world::account::{Client, Tally, Wait};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn lived(scenario: &str) -> Lab {
-    Player::open(scenario).unwrap_or_else(|(line, error)| panic!("line {line}: {error}\n{scenario}")).lab
+    Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
 /// Members come, go, die and stop polling, a few seconds after one another; then the group has time to settle.

@@ -1,47 +1,26 @@
 //! All tests that need no browser, as one program: each further one would link the library again.
 
 mod captions;
-mod configuration;
-mod conformance;
-mod consumer;
-mod determinism;
-mod errors;
-mod faults;
-mod fetch_session;
-mod follow;
 mod grammar;
-mod group;
 mod incident;
 mod inside;
 mod inside_groups;
-mod invariants;
 mod layout;
-mod links;
 mod narration;
-mod network;
-mod outside;
 mod outside_cards;
+mod outside_reports;
 mod paste;
-mod producer;
-mod promises;
 mod questions;
-mod quorum;
-mod races;
-mod routine;
-mod rules;
-mod scenarios;
 mod scene;
-mod script;
 mod search;
-mod shell_scripts;
 mod space_time;
-mod storage;
-mod stored;
+#[allow(dead_code)] // the tests of `kafka-lab` use the rest
+#[path = "../crates/lab/tests/stock_clients.rs"]
+mod stock_clients;
 mod story;
 mod story_captions;
 mod text;
 mod tidy;
-mod transactions;
 mod twins;
 mod what_if;
 mod why;

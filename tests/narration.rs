@@ -5,7 +5,7 @@
 
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::Fact;
-use kafka_playground::kafka::protocol::{Request, Response};
+use kafka_playground::kafka::protocol::{ProducedPartition, Request, Response};
 use kafka_playground::kafka::record::{RecordBatch, RecordId, TopicPartition};
 use kafka_playground::lab::player::{OPENING, Player, REAL_TIME, Rate};
 use kafka_playground::question::{FILES, Question, Texts};
@@ -273,7 +273,7 @@ impl Witness {
         let answers = |is_good: bool| {
             picture.flies(|flight, request, response| {
                 let Some(Response::Produce(answers)) = response else { return false };
-                let is_it = |(of, error, ..): &(TopicPartition, ErrorCode, _, _)| {
+                let is_it = |ProducedPartition { partition: of, error, .. }: &ProducedPartition| {
                     carries(request, Some(of), mine) && is_good == (*error == ErrorCode::None)
                 };
                 flight.from.0 == first && answers.iter().any(is_it)

@@ -2,7 +2,7 @@
 //!
 //! People look here when their own application stands still. It must say no more than requests and answers tell, in the words of the program's log.
 
-use crate::outside::{Server, produce};
+use crate::stock_clients::{Server, produce};
 use kafka_playground::kafka::clients::library::Library;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::player::Player;
@@ -149,7 +149,7 @@ fn a_client_that_writes_and_reads_has_a_card_on_each_side() {
     server.connect(1, "rdkafka", 1);
     server.request(1, 1, produce(-1, &["a"]));
     server.run(SECOND);
-    let fetch = server.fetch(0);
+    let fetch = crate::stock_clients::fetch(&server, 0);
     server.request(1, 2, fetch);
     server.run(SECOND);
     let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());

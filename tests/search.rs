@@ -1,8 +1,10 @@
 //! "Can this lose my data?" What is known to lose records is found, with the number of its steps; what is known to keep them is not.
 
+use kafka_playground::world::command::{Promise, Command};
+use kafka_playground::world::error::{ScenarioError};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
-use kafka_playground::search::fault::{Kind, Role};
+use kafka_playground::search::fault::{Kind, NodeSelector, Role};
 use kafka_playground::search::inquiry::{Inquiry, News, Task, Wish};
 use kafka_playground::search::odds::{Event, Odds, Plan};
 use kafka_playground::search::remedy::remedies;
@@ -17,6 +19,10 @@ use std::collections::BTreeSet;
 
 /// Clusters that notice a failure soon, so that runs are short.
 const SOON: &str = "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500";
+
+fn commands(lines: &[&str]) -> Vec<Command> {
+    lines.iter().map(|line| Command::parse(line).expect("a command")).collect()
+}
 
 fn question(scenario: &str, kinds: &[Kind], faults: usize) -> Question {
     Question { kinds: kinds.to_vec(), faults, ..Question::new(scenario) }
@@ -110,7 +116,7 @@ fn logs_that_differ_lose_records_with_the_next_restart() {
              pause 1\nwait 8s\nproducer q acks=1 request.timeout.ms=2000 delivery.timeout.ms=8000\nproduce q t value=m2\nkill 2\nheal\nresume 1\n\
              wait 12s\nproduce p t value=m3\nstart 2\nwait 8s\n"
         );
-        found(Question { meanwhile: vec!["wait 1s".into()], ..question(&scenario, &[Kind::Stop], 1) })
+        found(Question { meanwhile: commands(&["wait 1s"]), ..question(&scenario, &[Kind::Stop], 1) })
     };
     assert_eq!(with("kip101"), [Kind::Stop]);
     assert_eq!(with("kip279"), []);
@@ -128,9 +134,9 @@ fn a_slow_link_leaves_a_hole_in_the_order() {
         "after 27ms send p orders value=paid",
     ];
     let question = Question {
-        promise: "promise key-order".into(),
-        nodes: vec!["brokers".into(), "controllers".into()],
-        meanwhile: meanwhile.map(String::from).to_vec(),
+        promise: Promise::KeyOrder,
+        nodes: vec![NodeSelector::Role(Role::Brokers), NodeSelector::Role(Role::Controllers)],
+        meanwhile: commands(&meanwhile),
         ..question(scenario, &[Kind::Slow], 1)
     };
     let found = search(question).found.expect("a hole");
@@ -201,8 +207,8 @@ fn a_consumer_that_crashes_comes_back_and_does_its_work_twice() {
     let scenario = "cluster brokers=1 offsets.topic.num.partitions=1 offsets.topic.replication.factor=1\ntopic t replicas=1\nproducer p
         consumer c topics=t group=g\nwait 12s\n";
     let with = |kind: Kind| {
-        let (promise, meanwhile) = ("promise read-once".into(), vec!["send p t value=x".into()]);
-        found(Question { promise, meanwhile, nodes: vec!["clients".into()], ..question(scenario, &[kind], 1) })
+        let (promise, meanwhile) = (Promise::ReadOnce, commands(&["send p t value=x"]));
+        found(Question { promise, meanwhile, nodes: vec![NodeSelector::Role(Role::Clients)], ..question(scenario, &[kind], 1) })
     };
     assert_eq!(with(Kind::Kill), [Kind::Kill]);
     assert_eq!(with(Kind::Stop), []);
@@ -478,10 +484,10 @@ fn random_runs_follow_the_ordered_ones() {
 #[test]
 fn what_cannot_be_searched_says_why() {
     let wrong = |question: Question| Search::new(question, Share::ALL).err();
-    assert!(matches!(wrong(Question::new("")), Some(SearchError::Scenario(1, _))));
-    assert!(matches!(wrong(Question::new("cluster brokers=2\nkil 1")), Some(SearchError::Scenario(2, _))));
+    assert!(matches!(wrong(Question::new("")), Some(SearchError::Scenario(ScenarioError { line: 1, .. }))));
+    assert!(matches!(wrong(Question::new("cluster brokers=2\nkil 1")), Some(SearchError::Scenario(ScenarioError { line: 2, .. }))));
     let usual = Question::new("cluster brokers=2");
-    assert!(matches!(wrong(Question { nodes: vec!["5".into()], ..usual.clone() }), Some(SearchError::Nodes(_))));
-    assert!(matches!(wrong(Question { meanwhile: vec!["send p t".into()], ..usual.clone() }), Some(SearchError::Meanwhile(_, _))));
-    assert!(matches!(wrong(Question { promise: "promise nothing".into(), ..usual }), Some(SearchError::Promise(_, _))));
+    assert!(matches!(wrong(Question { nodes: vec![NodeSelector::Name("5".into())], ..usual.clone() }), Some(SearchError::Nodes(_))));
+    assert!(matches!(wrong(Question { meanwhile: commands(&["send p t"]), ..usual }), Some(SearchError::Meanwhile(_, _))));
+    assert!(matches!(kafka_playground::search::promise("promise nothing").err(), Some(SearchError::Promise(_, _))));
 }

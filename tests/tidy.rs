@@ -1,6 +1,6 @@
-//! What keeps the repository the shape that ARCHITECTURE.md says it has: directions, openings, sizes, and what may stand nowhere.
+//! Checks the conventions of ARCHITECTURE.md that the compiler cannot: module cycles, file headers, file sizes, banned APIs and style sheets.
 //!
-//! Why: a rule that nothing checks is a rule until the next hurried change. Each test names every place that breaks it.
+//! Why: conventions decay unless a test enforces them. Each test lists every violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -49,7 +49,7 @@ fn is_word(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-/// Whether `word` stands in `line` as a whole word.
+/// Whether `word` occurs in `line` as a whole word.
 fn has_word(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(at, _)| {
         let before = line[..at].chars().next_back();
@@ -62,10 +62,10 @@ fn assert_none(what: &str, found: &[String]) {
     assert!(found.is_empty(), "{what}:\n  {}", found.join("\n  "));
 }
 
-/// What a source names: the first two segments of every path from the root of a crate, including those in braces and those from `super`.
+/// The first two segments of every crate-relative path in a source file, including paths in braces and paths that start with `super`.
 fn paths(file: &str, text: &str) -> Vec<(String, Option<String>)> {
     let mut plain: String = code(text).map(|(_, line)| format!("{line}\n")).collect();
-    let module: Vec<&str> = file.trim_start_matches("src/").trim_end_matches(".rs").trim_end_matches("/mod").split('/').collect();
+    let module: Vec<&str> = file.rsplit("src/").next().unwrap_or(file).trim_end_matches(".rs").trim_end_matches("/mod").split('/').collect();
     for up in (1..=module.len()).rev() {
         let parent = module[..module.len() - up].iter().fold("crate::".to_string(), |path, name| path + name + "::");
         plain = plain.replace(&"super::".repeat(up), &parent);
@@ -88,7 +88,7 @@ fn paths(file: &str, text: &str) -> Vec<(String, Option<String>)> {
     found
 }
 
-/// The first segment of a path, or of each path of a list in braces, with what stands behind its `::`.
+/// The first segment of a path, or of each path of a list in braces, with the text after its `::`.
 fn segments(text: &str) -> Vec<(String, Option<&str>)> {
     let Some(list) = text.strip_prefix('{') else {
         let end = text.find(|c| !is_word(c)).unwrap_or(text.len());
@@ -112,23 +112,25 @@ fn segments(text: &str) -> Vec<(String, Option<&str>)> {
     found
 }
 
-/// The modules of a layer, files and folders alike, each with the others that it uses.
-fn uses(layer: &str) -> BTreeMap<String, BTreeSet<String>> {
-    let sources = rust(&[&format!("src/{layer}")]);
-    let module = |file: &str| file.split('/').nth(2).unwrap_or_default().trim_end_matches(".rs").to_string();
-    let all: BTreeSet<String> = sources.iter().map(|(file, _)| module(file)).filter(|name| name != "mod").collect();
+/// The modules directly in a folder, each with those of its siblings that it uses.
+fn uses(folder: &str) -> BTreeMap<String, BTreeSet<String>> {
+    let sources = rust(&[folder]);
+    let module = |file: &str| file[folder.len() + 1..].split('/').next().unwrap_or_default().trim_end_matches(".rs").to_string();
+    let all: BTreeSet<String> = sources.iter().map(|(file, _)| module(file)).filter(|name| name != "mod" && name != "lib").collect();
+    assert!(all.len() > 3, "{folder} has moved");
     let mut uses: BTreeMap<String, BTreeSet<String>> = all.iter().map(|name| (name.clone(), BTreeSet::new())).collect();
+    let parent = folder.strip_prefix("src/");
     for (file, text) in &sources {
-        let named = paths(file, text).into_iter().filter(|(first, _)| first == layer).filter_map(|(_, second)| second);
+        let sibling = |(first, second): (String, Option<String>)| parent.map_or(Some(first.clone()), |parent| second.filter(|_| first == parent));
         if let Some(others) = uses.get_mut(&module(file)) {
-            others.extend(named.filter(|other| all.contains(other) && *other != module(file)));
+            others.extend(paths(file, text).into_iter().filter_map(sibling).filter(|other| all.contains(other) && *other != module(file)));
         }
     }
     uses
 }
 
-/// The modules that depend on each other in a circle: what is left when those go that use none of the rest or that none of the rest uses.
-fn circles(mut uses: BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
+/// The modules that depend on each other in a cycle. They remain after repeatedly removing modules that use no other, or that no other uses.
+fn cycles(mut uses: BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
     loop {
         let used: BTreeSet<String> = uses.values().flatten().cloned().collect();
         let Some(free) = uses.iter().find(|(name, others)| others.is_empty() || !used.contains(*name)).map(|(name, _)| name.clone()) else {
@@ -140,8 +142,8 @@ fn circles(mut uses: BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
 }
 
 #[test]
-fn the_reader_of_directions_sees_them() {
-    // The two tests below are worth what these functions find.
+fn the_import_parser_finds_paths_and_cycles() {
+    // The cycle test would pass vacuously if these functions found nothing.
     let text = "use crate::sim::{Micros, rng::Rng};
         use kafka_playground::{lab::Lab, world};
         let x = crate::kafka::log::Log::default(); // crate::app
@@ -152,54 +154,35 @@ fn the_reader_of_directions_sees_them() {
     assert_eq!(found, ["sim/Micros", "sim/rng", "kafka/log", "kafka/fact", "kafka/broker", "lab/Lab", "world/"]);
     let uses = [("a", vec!["b"]), ("b", vec!["a", "c"]), ("c", vec![]), ("d", vec!["a"])];
     let uses = uses.map(|(name, others)| (name.to_string(), others.into_iter().map(String::from).collect()));
-    assert_eq!(circles(uses.into()), ["a uses b", "b uses a"]);
+    assert_eq!(cycles(uses.into()), ["a uses b", "b uses a"]);
 }
 
 #[test]
-fn no_modules_depend_on_each_other_in_a_circle() {
-    // Nobody can understand one module of a circle without the others. A type that closes one belongs further down.
-    for layer in ["kafka", "app"] {
-        assert_none(&format!("these modules of src/{layer} depend on each other in a circle"), &circles(uses(layer)));
+fn no_modules_depend_on_each_other_in_a_cycle() {
+    // One module of a cycle cannot be understood without the others. The compiler rules out cycles between crates, but not within them.
+    for folder in ["crates/kafka/src", "crates/lab/src", "src", "src/app"] {
+        assert_none(&format!("these modules of {folder} depend on each other in a cycle"), &cycles(uses(folder)));
     }
 }
 
 #[test]
-fn modules_know_only_those_below_them() {
-    // sim ← kafka ← world ← lab, incident ← scene ← app; lab ← search ← text. An arrow the other way makes the core impossible to run without the page.
-    const MAY_USE: &[(&str, &[&str])] = &[
-        ("sim", &["sim"]),
-        ("kafka", &["sim", "kafka"]),
-        ("world", &["sim", "kafka", "world"]),
-        ("lab", &["sim", "kafka", "world", "lab"]),
-        ("search", &["sim", "kafka", "world", "lab", "search"]),
-        ("incident", &["sim", "kafka", "world", "incident"]),
-        ("scene", &["sim", "kafka", "world", "lab", "scene"]),
-        ("text", &["sim", "kafka", "world", "lab", "search", "incident", "scene", "text"]),
-        ("question", &["sim", "kafka", "world", "lab", "scene", "text", "question"]),
-        ("story", &["sim", "kafka", "world", "lab", "scene", "text", "question", "story"]),
-    ];
+fn the_library_needs_no_browser() {
+    // The command line and the native tests use these modules. The package depends on Yew for its two programs only.
     let mut wrong = Vec::new();
-    for (module, allowed) in MAY_USE {
-        for (file, text) in rust(&[&format!("src/{module}")]) {
-            for (first, _) in paths(&file, &text) {
-                if !allowed.contains(&first.as_str()) {
-                    wrong.push(format!("{file} uses {first}"));
-                }
-            }
-            for (number, line) in code(&text) {
-                if ["yew", "web_sys", "js_sys", "wasm_bindgen"].iter().any(|word| has_word(line, word)) {
-                    wrong.push(format!("{file}:{number} uses a crate of the browser"));
-                }
+    for (file, text) in rust(&["src/scene", "src/text", "src/question", "src/story"]) {
+        for (number, line) in code(&text) {
+            if ["yew", "web_sys", "js_sys", "wasm_bindgen"].iter().any(|word| has_word(line, word)) {
+                wrong.push(format!("{file}:{number}"));
             }
         }
     }
-    assert_none("these look upward", &wrong);
+    assert_none("these use a crate of the browser", &wrong);
 }
 
 #[test]
 fn every_source_says_what_it_is_for() {
     // A reader decides by the first line whether this is the file they look for.
-    let silent: Vec<String> = rust(&["src", "tests", "playground", "xtask", "benches"])
+    let silent: Vec<String> = rust(&["src", "tests", "crates", "xtask", "benches"])
         .into_iter()
         .filter(|(_, text)| !text.starts_with("//! "))
         .map(|(file, _)| file)
@@ -208,19 +191,19 @@ fn every_source_says_what_it_is_for() {
 }
 
 #[test]
-fn files_fit_in_a_head() {
-    const MOST_LINES: usize = 900;
-    let long: Vec<String> = rust(&["src", "playground"])
+fn files_are_short() {
+    const MAX_LINES: usize = 900;
+    let long: Vec<String> = rust(&["src", "crates/kafka/src", "crates/lab/src", "crates/cli/src"])
         .into_iter()
-        .filter(|(_, text)| text.lines().count() > MOST_LINES)
-        .map(|(file, text)| format!("{file} has {} lines of at most {MOST_LINES}", text.lines().count()))
+        .filter(|(_, text)| text.lines().count() > MAX_LINES)
+        .map(|(file, text)| format!("{file} has {} lines of at most {MAX_LINES}", text.lines().count()))
         .collect();
     assert_none("these are too long", &long);
 }
 
 #[test]
-fn nothing_knows_the_machine_it_was_written_on() {
-    // The project must build wherever it is cloned, and ask nobody outside but through ordinary clients.
+fn no_file_names_a_home_folder_or_a_registry() {
+    // The project must build wherever it is cloned, with the user's own package registries.
     let homes = ["/wo", "/ro", "/ho"]
         .map(|start| format!("{start}{}/", ["rk", "ot", "me"][usize::from(start != "/wo") + usize::from(start == "/ho")]));
     let hosts = ["index.crates", "static.crates", "registry.npmjs", "repo1.maven", "deb.debian", "files.pythonhosted"];
@@ -242,7 +225,7 @@ fn the_core_is_a_function_of_its_inputs() {
     // A hash map's order, a clock or a rounding would make two runs of one recording differ.
     const BANNED: &[&str] = &["HashMap", "HashSet", "SystemTime", "f32", "f64", "thread", "std::time", "std::fs", "std::env", "std::net"];
     let mut wrong = Vec::new();
-    for (file, text) in rust(&["src/sim", "src/kafka", "src/world", "src/lab", "src/search", "src/incident"]) {
+    for (file, text) in rust(&["crates/kafka/src", "crates/lab/src"]) {
         for (number, line) in code(&text) {
             for word in BANNED.iter().filter(|word| has_word(line, word)) {
                 wrong.push(format!("{file}:{number} {word}"));
@@ -252,7 +235,7 @@ fn the_core_is_a_function_of_its_inputs() {
             }
         }
     }
-    assert_none("these depend on more than time, chance and messages as given", &wrong);
+    assert_none("these depend on more than their arguments", &wrong);
 }
 
 #[test]
@@ -282,15 +265,19 @@ fn the_page_keeps_its_content_security_policy() {
 
 #[test]
 fn no_test_is_left_out() {
-    // A test that does not run says nothing, and looks as if it did.
+    // A test that never runs gives false confidence.
     let [ignore, test] = ["ignore", "test"].map(|name| format!("#[{name}"));
-    let main = read("tests/main.rs");
-    let runs = |file: &str, text: &str| match file.strip_prefix("tests/").and_then(|file| file.strip_suffix(".rs")) {
-        Some(module) => module.contains('/') || ["main", "browser"].contains(&module) || main.contains(&format!("mod {module};")),
-        // The library is compiled without its tests.
-        None => !file.starts_with("src/") || !code(text).any(|(_, line)| line.contains(&test)),
+    let runs = |file: &str, text: &str| match file.split_once("tests/") {
+        // These packages link their tests as one program, so each file must be a module of it.
+        Some((package @ ("" | "crates/kafka/" | "crates/lab/"), name)) => {
+            let module = name.trim_end_matches(".rs");
+            module.contains('/') || ["main", "browser"].contains(&module) || read(&format!("{package}tests/main.rs")).contains(&format!("mod {module};"))
+        }
+        Some(_) => true,
+        // The other libraries are compiled without their unit tests.
+        None => file.starts_with("crates/cli/") || file.starts_with("xtask/") || !code(text).any(|(_, line)| line.contains(&test)),
     };
-    let left_out: Vec<String> = rust(&["src", "tests", "playground", "xtask", "benches"])
+    let left_out: Vec<String> = rust(&["src", "tests", "crates", "xtask", "benches"])
         .into_iter()
         .filter(|(file, text)| !runs(file, text) || code(text).any(|(_, line)| line.contains(&ignore)))
         .map(|(file, _)| file)
@@ -300,7 +287,7 @@ fn no_test_is_left_out() {
 
 #[test]
 fn every_mutant_can_still_be_made() {
-    // Why: `cargo xtask mutants` runs seldom, so whoever changes a rule should hear here that its patch no longer fits.
+    // Why: `cargo xtask mutants` runs rarely, so this test reports a patch that no longer applies.
     for (patch, _) in files("tests/mutants", &[".patch"]) {
         let checked = std::process::Command::new("git").args(["apply", "--check", &patch]).current_dir(root()).output().expect("git");
         assert!(checked.status.success(), "{patch}: {}", String::from_utf8_lossy(&checked.stderr));
@@ -309,13 +296,13 @@ fn every_mutant_can_still_be_made() {
 
 #[test]
 fn what_is_marked_as_simulated_is_read() {
-    // Whoever sets a configuration is told when it has no effect. So one that no code reads may not be marked `s`.
-    let sources: String = rust(&["src/kafka", "src/world"])
+    // The user is warned about a configuration that has no effect, so one that no code reads must not be marked as simulated (`s`).
+    let sources: String = rust(&["crates/kafka/src", "crates/lab/src/world"])
         .into_iter()
-        .filter(|(file, _)| !file.ends_with("tests.rs") && (!file.starts_with("src/kafka/config/") || file.ends_with("rules.rs")))
+        .filter(|(file, _)| !file.ends_with("tests.rs") && (!file.starts_with("crates/kafka/src/config/") || file.ends_with("rules.rs")))
         .map(|(_, text)| text)
         .collect();
-    let table = read("src/kafka/config/kafka.txt");
+    let table = read("crates/kafka/src/config/kafka.txt");
     let table: Vec<Vec<&str>> = table.lines().filter(|line| !line.starts_with('#')).map(|line| line.split('|').collect()).collect();
     let quoted: BTreeSet<&str> = sources.split('"').collect();
     let is_read = |name: &str| quoted.contains(name);
@@ -362,7 +349,7 @@ fn tokens(text: &str) -> BTreeMap<String, [String; 2]> {
 
 #[test]
 fn every_colour_can_be_seen() {
-    // Text needs 4.5 and graphics 3 to be read by everybody (WCAG 1.4.3, 1.4.11), by day and by night, wherever a token may stand.
+    // Text needs 4.5 and graphics 3 as contrast ratio (WCAG 1.4.3, 1.4.11), in both themes and on every background.
     const TEXT: &[&str] = &["ink", "ink-2", "ink-3", "leader-ink", "record-ink", "consumer-ink", "control-ink", "fault-ink"];
     const GRAPHICS: &[&str] = &["edge", "leader", "follower", "record-edge", "consumer", "control", "fault"];
     const ON: &[(&str, &str)] = &[("on-leader", "leader"), ("on-follower", "follower-fill"), ("on-record", "record"), ("on-dead", "dead")];
@@ -391,14 +378,14 @@ fn every_colour_can_be_seen() {
 
 #[test]
 fn colours_come_from_the_tokens() {
-    // A colour written anywhere else escapes the test above, and the night.
+    // A colour written anywhere else escapes the contrast test, and does not follow the dark theme.
     let mut wrong = Vec::new();
     let sheets = files("www", &[".css"]);
     assert!(sheets.len() > 10, "the style sheets are somewhere else");
     for (sheet, text) in sheets.iter().filter(|(sheet, _)| sheet != "www/tokens.css") {
         for (number, line) in (1..).zip(text.lines()) {
             let is_colour = |at: usize| line[at + 1..].chars().take(3).filter(char::is_ascii_hexdigit).count() == 3;
-            // What a mask lets through has no colour.
+            // Colours in a mask are not visible.
             let in_mask = |at: usize| line[..at].rsplit(';').next().is_some_and(|declaration| declaration.trim_start().starts_with("mask"));
             let stray = |at: usize| line[..at].ends_with([':', ' ', ',', '(']) && is_colour(at) && !in_mask(at);
             if !line.trim_start().starts_with('#') && line.match_indices('#').any(|(at, _)| stray(at)) {
@@ -410,8 +397,8 @@ fn colours_come_from_the_tokens() {
 }
 
 #[test]
-fn styles_stand_in_the_sheet_of_their_folder() {
-    // Whoever changes a component finds its styles at the first guess: those of src/app/panels/keys are in www/keys.css.
+fn styles_are_in_the_sheet_of_their_folder() {
+    // The styles of a component are easy to find: those of src/app/panels/keys are in www/keys.css.
     let sources = rust(&["src/app", "src/front"]);
     let is_folder = |name: &str| sources.iter().any(|(file, _)| file.contains(&format!("/{name}/")));
     let sheets = files("www", &[".css"]).into_iter().map(|(sheet, _)| sheet);
@@ -424,7 +411,7 @@ fn styles_stand_in_the_sheet_of_their_folder() {
 
 #[test]
 fn browser_tests_look_for_no_styles() {
-    // Nobody should break a test by renaming a class. People know things by their roles and names, and so do the tests.
+    // Renaming a class must not break a test. Tests find elements by role and name, as users do.
     let mut wrong = Vec::new();
     for (file, text) in rust(&["tests"]).iter().filter(|(file, _)| file.starts_with("tests/browser")) {
         for (number, line) in code(text) {
@@ -440,13 +427,13 @@ fn browser_tests_look_for_no_styles() {
 
 #[test]
 fn every_class_of_the_style_sheets_is_used() {
-    // Nobody dares to delete a rule that may still style something.
+    // Unused rules pile up, because it is hard to tell by hand that a rule is safe to delete.
     let words = |text: &str| -> Vec<String> { text.split(|c| !is_word(c) && c != '-').map(str::to_owned).collect() };
     let pages = files("www", &[".js", ".html"]).into_iter().map(|(_, text)| text).chain([read("index.html")]);
     let mut used: BTreeSet<String> = pages.flat_map(|text| words(&text)).collect();
     let program: String =
         rust(&["src/app", "src/front"]).iter().flat_map(|(_, text)| code(text)).flat_map(|(_, line)| [line, "\n"]).collect();
-    // Only what stands in quotes can be a class.
+    // Only string literals can name a class.
     used.extend(program.replace("\\\"", "").replace("'\"'", "").split('"').skip(1).step_by(2).flat_map(words));
     // `format!("m{count}")` makes m1, m2 and so on.
     let is_numbered = |class: &str| program.contains(&format!("\"{}{{", class.trim_end_matches(|c: char| c.is_ascii_digit())));

@@ -1,6 +1,6 @@
 //! A run once more with one thing changed: what differs first, and how both went.
 
-use crate::outside::{Server, produce};
+use crate::stock_clients::{Server, produce};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::alternatives::{Alternatives, Sort};
@@ -20,7 +20,7 @@ use kafka_playground::world::command::Command;
 use std::collections::BTreeMap;
 
 fn lived(scenario: &str) -> Lab {
-    Player::open(scenario).unwrap_or_else(|(line, error)| panic!("line {line}: {error}\n{scenario}")).lab
+    Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
 fn twin(lab: &Lab, change: &str) -> Twin {

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 fn lived(scenario: &str) -> Lab {
-    Player::open(scenario).unwrap_or_else(|(line, error)| panic!("line {line}: {error:?}")).lab
+    Player::open(scenario).unwrap_or_else(|error| panic!("{error}")).lab
 }
 
 fn give(lab: &mut Lab, line: &str) {

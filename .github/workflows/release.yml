@@ -23,10 +23,10 @@ jobs:
       matrix:
         include:
           # The program runs on systems as old as this one, and on newer ones.
-          - { system: ubuntu-24.04, file: playground-linux-x64.tar.gz }
-          - { system: ubuntu-24.04-arm, file: playground-linux-arm64.tar.gz }
-          - { system: macos-latest, file: playground-macos-arm64.tar.gz }
-          - { system: windows-latest, file: playground-windows-x64.zip }
+          - { system: ubuntu-24.04, file: kafka-playground-linux-x64.tar.gz }
+          - { system: ubuntu-24.04-arm, file: kafka-playground-linux-arm64.tar.gz }
+          - { system: macos-latest, file: kafka-playground-macos-arm64.tar.gz }
+          - { system: windows-latest, file: kafka-playground-windows-x64.zip }
     runs-on: ${{ matrix.system }}
     defaults:
       run:
@@ -36,7 +36,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: cargo xtask dist
-      - run: mkdir release && cp target/playground* LICENSE-* release
+      - run: mkdir release && cp target/kafka-playground* LICENSE-* release
       - run: tar -czf "$FILE" -C release .
         if: runner.os != 'Windows'
       - run: cd release && 7z a "../$FILE" ./*

@@ -1,5 +1,6 @@
 //! What a person can ask of the page: the one closed enum that every control sends upward.
 
+pub(crate) use kafka_playground::scene::place::{MainView, RailPage};
 use kafka_playground::incident::File;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
@@ -9,7 +10,6 @@ use kafka_playground::lab::why::Question;
 use kafka_playground::question::{Choice, Texts};
 use kafka_playground::scene::inside::members::Glance;
 use kafka_playground::scene::metrics::Metric;
-use kafka_playground::scene::view::Counter;
 use kafka_playground::search::fault::{Kind, Role};
 use kafka_playground::search::inquiry::News;
 use kafka_playground::search::odds::{Event, Plan};
@@ -17,7 +17,6 @@ use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::Lang;
 use kafka_playground::world::command::{Acknowledgement, Command};
 use kafka_playground::world::fate::OffsetAndEpoch;
-use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -67,21 +66,6 @@ impl Filter {
     pub(crate) const ALL: [Filter; 4] = [Filter::Main, Filter::Records, Filter::Cluster, Filter::All];
 }
 
-/// What the stage shows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum MainView {
-    #[default]
-    Cluster,
-    /// The same run as lanes over time.
-    SpaceTime,
-    /// Where keys go.
-    Keys,
-    /// Clusters pasted in, this run taken away.
-    InOut,
-    /// A real cluster's past.
-    Incident,
-}
-
 /// A side of an opened thing's inside; a thing with several has a tab for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Inside {
@@ -95,58 +79,6 @@ pub(crate) enum Inside {
     Transactions,
     /// The records of a share group.
     Records,
-}
-
-/// What the upper part of the rail shows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum RailPage {
-    /// How to read the picture.
-    Reading,
-    Selection,
-    Add,
-    /// How an application connects.
-    Connect,
-    /// The form for a new cluster.
-    NewCluster,
-    /// What would happen to partitions if brokers failed.
-    WhatIf,
-    /// What could have been different in the run.
-    Alternatives,
-    /// "Can this lose my data?"
-    Search,
-    /// "How likely is it?"
-    Odds,
-    /// What the run did to each client.
-    Summary,
-    /// The list of questions.
-    Questions,
-    /// The question that is open.
-    Question,
-    /// The runs that can be returned to.
-    Runs,
-    /// Which metrics are shown.
-    Metrics,
-    /// What a counter of the bar counts.
-    #[serde(skip)]
-    Counted(Counter),
-    Help,
-    /// "Tools": everything that the bar leaves out.
-    Menu,
-    /// The rail is folded, or the list of events takes all of it.
-    #[default]
-    None,
-}
-
-impl RailPage {
-    /// Whether the page computes its answer from the run at one instant.
-    pub(crate) fn is_about_an_instant(self) -> bool {
-        matches!(self, RailPage::WhatIf | RailPage::Search | RailPage::Odds | RailPage::Alternatives)
-    }
-
-    /// Whether it has nothing to do with the run on the screen.
-    pub(crate) fn is_about_the_page(self) -> bool {
-        matches!(self, RailPage::Questions | RailPage::Runs | RailPage::NewCluster | RailPage::Help | RailPage::Menu)
-    }
 }
 
 /// The tabs of the sheet that the rail becomes on narrow windows.

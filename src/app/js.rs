@@ -1,6 +1,7 @@
 //! The JavaScript API, `window.playground`: coarse calls over the session, plain objects out.
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
+use kafka_playground::world::error::ScenarioError;
 use super::act::Share;
 use super::panels::runs::share;
 use super::session::{Given, Session, Shared};
@@ -143,7 +144,7 @@ pub fn run(script: &str) -> Result<String, JsValue> {
     let text = outcome.script.map(|s| s.print(&outcome.answers)).unwrap_or_default();
     match outcome.stopped {
         None => Ok(text),
-        Some((line, why)) => {
+        Some(ScenarioError { line, cause: why }) => {
             let error = Error::new(&format!("line {line}: {why}"));
             Reflect::set(&error, &"text".into(), &text.into())?;
             Err(error.into())
@@ -226,7 +227,7 @@ pub fn state() -> Result<JsValue, JsValue> {
         id: flight.id as f64,
         from: world.name(flight.from).to_string(),
         to: world.name(flight.to).to_string(),
-        api: request.name(),
+        api: request.api().name(),
         response: response.is_some(),
         sent_at: since_start(flight.sent_at),
         arrives_at: since_start(flight.arrives_at),

@@ -1,5 +1,6 @@
 //! One run on the screen: what is played, its scene and timeline, what is selected in it, and the sentence about it. Two can stand side by side.
 
+use kafka_playground::world::error::{LineError};
 use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, Time};
 use crate::app::browser::{prefers, window_width};
 use crate::app::session::runs::Source;
@@ -22,7 +23,7 @@ use crate::app::ui::Ui;
 use crate::app::ui::open::Open;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::player::{LineError, Player};
+use kafka_playground::lab::player::{Player};
 use kafka_playground::lab::review::{Review, promises};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::twin::Twin;

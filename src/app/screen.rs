@@ -1,5 +1,6 @@
 //! What is on the screen besides the panels: the run in focus, what is open around it, and what is said about the page.
 
+use kafka_playground::world::error::{ScenarioError};
 use crate::app::act::{MainView, RailPage, Selected, Setting, Sheet, Time};
 use crate::app::run_view::RunView;
 use crate::app::session::runs::{RunId, Source};
@@ -9,7 +10,6 @@ use crate::app::ui::open::Open;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::comparison::Side;
-use kafka_playground::lab::player::LineError;
 use kafka_playground::scene::space_time;
 use yew::AttrValue;
 
@@ -151,7 +151,7 @@ impl Screen {
     }
 
     /// Starts a cluster as a run of its own, and shows it.
-    pub(crate) fn start(&mut self, scenario: &str, source: Source) -> Result<(), (usize, LineError)> {
+    pub(crate) fn start(&mut self, scenario: &str, source: Source) -> Result<(), ScenarioError> {
         self.run.session.borrow_mut().load(scenario, source)?;
         self.begin_again();
         Ok(())

@@ -1,7 +1,8 @@
 //! Makes the draft of a question from any run, so that nobody begins with an empty file.
 
+use crate::world::error::{ScenarioError};
 use crate::kafka::record::is_internal;
-use crate::lab::runner::{self, LineError};
+use crate::lab::runner::{self};
 use crate::world::command::{Command, Describe};
 use crate::world::describe::describe;
 
@@ -26,7 +27,7 @@ why: 이유를 한두 문장으로.
 ";
 
 /// The files of a question that asks at the end of a run what comes next. The error has the line where the run stopped.
-pub fn draft(run: &str) -> Result<[(&'static str, String); 3], (usize, LineError)> {
+pub fn draft(run: &str) -> Result<[(&'static str, String); 3], ScenarioError> {
     let run = run.trim_end();
     let outcome = runner::run(&format!("{run}\n\nwait 15s\n"));
     if let Some(stopped) = outcome.stopped {

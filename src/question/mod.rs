@@ -120,3 +120,5 @@ impl Question {
         scenario::with(&self.scenario, &self.axes, choice)
     }
 }
+
+impl std::error::Error for QuestionError {}

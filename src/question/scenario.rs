@@ -1,5 +1,6 @@
 //! The scenario of a question: the scenario language, four commands that only questions know, and values to try.
 
+use crate::world::error::{ScenarioError};
 use super::{Choice, QuestionError};
 use crate::world::command::Command;
 use crate::world::script::{ANSWER, Script};
@@ -174,7 +175,7 @@ impl Scenario {
             marks.push((number, mark));
             commands.push('\n');
         }
-        let script = Script::parse(&commands).map_err(|(line, error)| wrong(line, error.to_string()))?;
+        let script = Script::parse(&commands).map_err(|ScenarioError { line, cause: error }| wrong(line, error.to_string()))?;
         let has_goal = |option: usize| marks.iter().any(|(_, mark)| matches!(mark, Mark::Goal(goal) if goal.option == option));
         if let Some(option) = (0..options.len()).find(|option| !has_goal(*option)) {
             return Err(wrong(ask_line, format!("found no goal for `{0}`, expected `goal {0} …` further down", options[option])));

@@ -1,5 +1,6 @@
 //! What the caption under the scene can say, and when each statement holds. `narrator` chooses among them, and the words come from `text`.
 
+use crate::kafka::protocol::Api;
 use super::journey::{self, Journey, Step};
 use super::view::{AckView, BrokerState, BrokerView, ClusterView, ConsumerView, GroupView, OutsideView, PartitionView};
 use super::waiting::{self, Waiting};
@@ -12,7 +13,6 @@ use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::fate::{Failover, OffsetAndEpoch};
 use crate::world::trace::Entry;
-use std::borrow::Cow;
 use std::mem::discriminant;
 use std::rc::Rc;
 
@@ -58,7 +58,7 @@ pub enum Caption {
     /// `back` have joined the ISR.
     IsrGrew { partition: TopicPartition, back: Vec<i32>, isr: Vec<i32> },
     /// A command made this happen to a client's request.
-    Injected { server: Rc<str>, api: Cow<'static, str>, client: Rc<str>, fault: Fault },
+    Injected { server: Rc<str>, api: Api, client: Rc<str>, fault: Fault },
     /// A leader refused a write. `min` is `min.insync.replicas`.
     Refused { partition: TopicPartition, error: ErrorCode, isr: Vec<i32>, min: i32 },
     /// A step on the way of a record.
@@ -282,7 +282,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], ent
             }
         }
         Fact::FaultInjected { api, client, fault } => {
-            Some(Caption::Injected { server: world.name(entry.node), api: api.clone(), client: world.name(*client), fault: *fault })
+            Some(Caption::Injected { server: world.name(entry.node), api: *api, client: world.name(*client), fault: *fault })
         }
         Fact::ProduceRefused { partition, error } => {
             let (isr, min) = (view.partition(partition)?.isr.clone(), world.min_insync_replicas(&partition.topic));

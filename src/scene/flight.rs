@@ -158,7 +158,7 @@ fn has_yours(world: &World, batch: &RecordBatch, from: i64) -> bool {
 fn answered(world: &World, request: &Request, response: &Response) -> Payload {
     match (request, response) {
         (Request::Produce { .. }, Response::Produce(partitions)) => {
-            Payload::ProduceResponse { error: partitions.iter().any(|(_, error, ..)| *error != ErrorCode::None) }
+            Payload::ProduceResponse { error: partitions.iter().any(|produced| produced.error != ErrorCode::None) }
         }
         (Request::Produce { .. }, _) => Payload::ProduceResponse { error: true },
         (Request::Fetch(fetch), Response::Fetch(partitions)) => Payload::FetchResponse(

@@ -209,8 +209,8 @@ fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
                             add(partition, records, Some(from), Step::Sending { to: to.0, leads: leads(to, partition), retried: false });
                         }
                         Some(Response::Produce(answers)) => {
-                            if let Some((_, error, ..)) = answers.iter().find(|(of, ..)| of == partition) {
-                                add(partition, records, Some(to), Step::Answering { broker: from.0, error: *error });
+                            if let Some(produced) = answers.iter().find(|produced| produced.partition == *partition) {
+                                add(partition, records, Some(to), Step::Answering { broker: from.0, error: produced.error });
                             }
                         }
                         _ => {}

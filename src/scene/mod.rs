@@ -18,6 +18,7 @@ pub mod narrator;
 mod outside;
 pub mod pacer;
 pub mod path;
+pub mod place;
 pub mod pulse;
 pub mod read;
 mod share;

@@ -233,7 +233,7 @@ impl Seen {
         asked.lab.watch(from, to.min(asked.end_at), |world, facts| {
             let read = |flight: &Flight<Request, Response>, request: &Request, response: Option<&Response>| {
                 let payload = flight::read(world, flight)?.payload;
-                Some(Sent { api: request.name(), is_response: response.is_some(), payload })
+                Some(Sent { api: request.api().name(), is_response: response.is_some(), payload })
             };
             self.messages.extend(messages.look(world, read));
             let is_noted = |entry: &&Entry| matches!(entry.fact, Fact::BecameLeader { .. } | Fact::FetchIgnored { .. });

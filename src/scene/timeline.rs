@@ -1,5 +1,6 @@
 //! The timeline: a run's notable moments on an axis that gives each of them room and folds the silence between them.
 
+use crate::kafka::protocol::Api;
 use super::cursor::Cursor;
 use super::scaled;
 use crate::kafka::fact::Fact;
@@ -282,7 +283,7 @@ impl Chronicle {
             Fact::BatchAcknowledged { partition, last_offset, leader_epoch, .. } => {
                 self.batch_answered(entry.node, partition, Some(OffsetAndEpoch { epoch: *leader_epoch, offset: *last_offset }));
             }
-            Fact::RequestFailed { request, partition: Some(partition), .. } if *request == "Produce" => {
+            Fact::RequestFailed { request, partition: Some(partition), .. } if *request == Api::Produce => {
                 self.batch_answered(entry.node, partition, None)
             }
             Fact::Appended { partition, base_offset, leader_epoch, records, .. } => {

@@ -1,5 +1,6 @@
 //! Parses the file of a figure: a scenario that sets the cluster up, the controls, and checks.
 
+use crate::world::error::{ScenarioError};
 use super::StoryError;
 use crate::question::scenario::{self, Goal, Mark, Scenario};
 use crate::world::command::Command;
@@ -109,7 +110,7 @@ impl Figure {
         figure.choice_restarts = sections.setup.lines().any(|line| !line.starts_with('#') && line.contains('{'));
         for choice in 0..figure.choices.len().max(1) {
             let chosen = |text: &str| scenario::with(text, &axes, [choice, 0]);
-            let setup = Script::parse(&chosen(&sections.setup)).map_err(|(line, error)| figure.error(line, error.to_string()))?;
+            let setup = Script::parse(&chosen(&sections.setup)).map_err(|ScenarioError { line, cause: error }| figure.error(line, error.to_string()))?;
             let action = |(line, key, is_step, text): &(usize, String, bool, String)| {
                 let scenario = Scenario::parse_part(&chosen(text)).map_err(StoryError::in_file(&file))?;
                 if let Some((line, _)) = scenario.marks.iter().find(|(_, mark)| matches!(mark, Mark::Show(_) | Mark::Twin(_))) {

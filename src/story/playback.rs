@@ -1,5 +1,6 @@
 //! Plays a figure: takes presses, and lets time run while there is something to tell.
 
+use crate::world::error::{ScenarioError};
 use super::StoryError;
 use super::caption::{Caption, Moment, Sentences, lookup};
 use super::figure::{Action, Detail, Figure, sent_by};
@@ -105,7 +106,7 @@ impl Playback {
     pub(super) fn with_choice(figure: Rc<Figure>, words: Rc<Words>, lang: Lang, choice: usize) -> Result<Playback, StoryError> {
         let setup = &figure.variants[choice].setup;
         let mut runner = Runner::new(Lab::of(World::without_loader()), MAX_STEPS);
-        runner.run(setup).map_err(|(line, error)| figure.error(line, error.to_string()))?;
+        runner.run(setup).map_err(|ScenarioError { line, cause: error }| figure.error(line, error.to_string()))?;
         let mut player = Player::of(runner.target);
         player.lab.opened(setup.opening());
         player.playing = true;

@@ -1,12 +1,10 @@
 //! What is wrong with a line: why it can't be parsed, or why the world refuses its command.
 
-use std::fmt;
-
+use crate::world::error::{LineError, ScenarioError};
 use super::say::say;
-use super::{Arg, Kind, Lang, Particle, Rich, list, particle};
+use super::{Arg, Lang, Particle, Rich, list, particle};
 use crate::kafka::config::{ConfigError, ConfigType, Expectation, Scope, Valid};
 use crate::lab::link::LinkError;
-use crate::lab::player::LineError;
 use crate::world::apply::{Refusal, Requirement};
 use crate::world::grammar::{Expected, ParseError};
 use crate::world::store::Unreadable;
@@ -45,8 +43,8 @@ pub fn link_error(lang: Lang, error: &LinkError) -> Rich {
         }
         LinkError::Changed => say(lang, "It was changed after it was created.", "만든 뒤에 내용이 바뀌었습니다.", &[]),
         LinkError::TooLong => say(lang, "It holds more than a megabyte of text.", "1MB가 넘는 텍스트가 들어 있습니다.", &[]),
-        LinkError::Line(line, error) => {
-            say(lang, "Line %0 of its scenario: ", "시나리오 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, error))
+        LinkError::Scenario(ScenarioError { line, cause }) => {
+            say(lang, "Line %0 of its scenario: ", "시나리오 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, cause))
         }
     }
 }
@@ -259,62 +257,4 @@ pub(super) fn valid(lang: Lang, error: &ConfigError) -> Rich {
         Expectation::Rule(rule) => return Rich::plain(rule),
     };
     say(lang, en, ko, &[])
-}
-
-/// A sentence as plain text, with what can be typed in quotes.
-fn quoted(sentence: &Rich) -> String {
-    let piece = |piece: &super::Piece| match piece.kind {
-        Kind::Code => format!("\"{}\"{}", piece.text.escape_debug(), piece.tail),
-        Kind::Plain | Kind::Name | Kind::Strong => format!("{}{}", piece.text, piece.tail),
-    };
-    sentence.0.iter().map(piece).collect()
-}
-
-fn did_you_mean(nearest: Option<&str>) -> String {
-    nearest.map_or(String::new(), |nearest| format!(" Did you mean \"{nearest}\"?"))
-}
-
-// The command line and the JavaScript API speak English.
-
-impl fmt::Display for ParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nearest = did_you_mean(self.nearest.as_deref());
-        write!(f, "column {}: {}{nearest}", self.column, quoted(&unreadable(Lang::En, self)))
-    }
-}
-
-impl fmt::Display for LineError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            LineError::Unreadable(error) => error.fmt(f),
-            LineError::Refused(refusal) => refusal.fmt(f),
-            LineError::NoAnswer { .. } => f.write_str(&quoted(&line_error(Lang::En, self))),
-        }
-    }
-}
-
-impl fmt::Display for LinkError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&quoted(&link_error(Lang::En, self)))
-    }
-}
-
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nearest = match self {
-            Refusal::Unknown { nearest, .. } => did_you_mean(nearest.as_deref()),
-            _ => String::new(),
-        };
-        write!(f, "{}{nearest}", quoted(&refused(Lang::En, self)))
-    }
-}
-
-impl fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nearest = match &self.expected {
-            Expectation::Name { nearest, .. } => did_you_mean(nearest.as_deref()),
-            _ => String::new(),
-        };
-        write!(f, "{}{nearest}", quoted(&invalid(Lang::En, self)))
-    }
 }

@@ -414,7 +414,7 @@ pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeI
         Fact::DiskSlowed { latency } => {
             you("needs %0 for each write to its disk", "디스크 쓰기마다 %0 걸림", &[Text(&span(lang, *latency))])
         }
-        Fact::FaultInjected { api, client, fault } => (Voice::You, injected(lang, api, &name(*client), *fault)),
+        Fact::FaultInjected { api, client, fault } => (Voice::You, injected(lang, api.name(), &name(*client), *fault)),
         Fact::Paused => leader("is paused", "일시 정지", &[]),
         Fact::Resumed => leader("is resumed", "재개", &[]),
         Fact::LinkCut { both_ways: true, .. } => you("can no longer reach each other", "서로 연결 끊김", &[]),

@@ -1,8 +1,8 @@
 //! What runs are called, and why one can't be opened.
 
+use crate::world::error::{LineError};
 use super::say::say;
 use super::{Arg, Lang, Rich, clock_short, line_error, second_of_day};
-use crate::lab::player::LineError;
 
 /// A branch by its first command: `kill 1` at 0:09.427.
 pub fn branch_name(lang: Lang, command: &str, since: i64) -> Rich {

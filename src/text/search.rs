@@ -1,5 +1,6 @@
 //! What "Can this lose my data?" says: its choices, how far it is, what it found, and what it tried in vain.
 
+use crate::world::error::{ScenarioError};
 use super::promise::{promise, proof};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, clock, line_error, list, span};
@@ -269,7 +270,7 @@ pub fn instants(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
 /// Why there can be no search.
 pub fn wrong(lang: Lang, wrong: &SearchError) -> Rich {
     match wrong {
-        SearchError::Scenario(line, why) => {
+        SearchError::Scenario(ScenarioError { line, cause: why }) => {
             say(lang, "Line %0 of this run: ", "이 실행의 %0번째 줄: ", &[Arg::Text(line)]).and(line_error(lang, why))
         }
         SearchError::Meanwhile(line, why) => say(lang, "%0: ", "%0: ", &[Arg::Code(line)]).and(line_error(lang, why)),

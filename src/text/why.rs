@@ -43,7 +43,7 @@ pub fn moment(lang: Lang, world: &World, moment: &CauseStep) -> Sentence {
 }
 
 fn request_name(input: &Outside) -> &'static str {
-    if let Outside::Request { request, .. } = input { request.name() } else { "" }
+    if let Outside::Request { request, .. } = input { request.api().name() } else { "" }
 }
 
 /// What a person did.

@@ -39,7 +39,7 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     };
     check("the opening scene", "caption()")?;
 
-    let player = Player::open(LOST).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    let player = Player::open(LOST).map_err(|error| format!("{error}"))?;
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     browser.wait_for("return playground.state().topics.orders?.length === 1")?;
     press(&browser, Word::Menu.of(lang))?;

@@ -139,7 +139,7 @@ fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
     // Why: the story ends with doors into the lab, and "Open this in the lab" takes a figure's run along.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
-    let mut player = Player::open(OPENING).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    let mut player = Player::open(OPENING).map_err(|error| format!("{error}"))?;
     player.line("kill 2").map_err(|error| error.to_string())?;
     let run = link::link(&player.lab, "", "");
     for (query, is_open, home) in [

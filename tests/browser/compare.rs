@@ -1,5 +1,6 @@
 //! Two runs side by side: what would have been different with one thing changed.
 
+use kafka_playground::scene::place::Place;
 use super::driver::{Browser, Options};
 use super::runs::open_file;
 use super::{Outcome, ensure, key, open_paused, time, tool, type_line};
@@ -140,8 +141,8 @@ fn a_comparison_has_a_link() -> Outcome {
     let wide = other.js("return document.documentElement.scrollWidth")?;
     ensure(wide == json!(360), || format!("the page is {wide} wide"))?;
     // The command line prints such a link, too.
-    let player = Player::open(LOST).map_err(|(line, error)| format!("{line}: {error}"))?;
-    let view = link::beside(&Change::setting("acks=all"));
+    let player = Player::open(LOST).map_err(|error| format!("{error}"))?;
+    let view = Place::with_twin(&Change::setting("acks=all"));
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", &view)))?;
     browser.wait_for(&both("this run, acks=1", "the same run, acks=all"))?;
     browser.wait_for("return !!one('row', 'lost after ack10', section('acks=all'))").map(|_| ())

@@ -109,10 +109,14 @@ impl Driver {
             format!("--lang={language}"),
             format!("--user-data-dir={}", profile.display()),
         ];
-        let wanted = json!({"capabilities": {"alwaysMatch": {
+        let mut wanted = json!({"capabilities": {"alwaysMatch": {
             "goog:chromeOptions": {"args": arguments, "prefs": {"intl": {"accept_languages": language}}},
             "goog:loggingPrefs": {"browser": "ALL"},
         }}});
+        // Otherwise chromedriver looks for Chrome and Chromium in their usual places.
+        if let Ok(binary) = std::env::var("CHROME") {
+            wanted["capabilities"]["alwaysMatch"]["goog:chromeOptions"]["binary"] = binary.into();
+        }
         let answer = driver.call("POST", "/session", Some(&wanted))?;
         driver.session = format!("/session/{}", answer["sessionId"].as_str().ok_or("a session without an id")?);
         driver.post("/timeouts", &json!({"script": 60_000, "pageLoad": 60_000}))?;

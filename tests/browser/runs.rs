@@ -202,7 +202,7 @@ fn a_recorded_run_of_a_stock_client_is_explained() -> Outcome {
     // Why: somebody's own application has lost records, and the page must tell the same story as the server that saw it.
     let (browser, _site) = open_paused()?;
     let recording = include_str!("../clients/cut-off.txt");
-    let mut native = Player::open(recording).map_err(|(line, error)| format!("line {line}: {error}"))?.lab;
+    let mut native = Player::open(recording).map_err(|error| format!("{error}"))?.lab;
     open_file(&browser, "A leader is cut off", recording)?;
     let last = native.end_at() - EPOCH;
     for at in [last, 2 * SECOND, 7 * SECOND, SECOND, last] {
@@ -227,7 +227,7 @@ fn a_finished_run_opens_with_its_broken_promises() -> Outcome {
     let scenario =
         "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3\npromise stored-once\npromise nothing-lost
 producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsend p1 orders value=b\nwait 10s\nheal\nwait 20s\n";
-    let native = Player::open(scenario).map_err(|(line, error)| format!("line {line}: {error}"))?.lab;
+    let native = Player::open(scenario).map_err(|error| format!("{error}"))?.lab;
     let worst = native.review().worst().and_then(|verdict| verdict.at()).ok_or("every promise was kept")? - EPOCH;
     let (browser, _site) = open_paused()?;
     open_file(&browser, "failed", scenario)?;
@@ -317,7 +317,7 @@ fn a_frame_shrinks_its_scene() -> Outcome {
 fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
     // Why: a blog or a course shows a run within its own text, and the page's security policy must not stand in the way.
     let site = Site::serve(&super::site())?;
-    let busy = Player::open(include_str!("../busy.txt")).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    let busy = Player::open(include_str!("../busy.txt")).map_err(|error| format!("{error}"))?;
     let folder = std::env::temp_dir().join(format!("kafka-playground-frame-{}", std::process::id()));
     let page = format!(
         "<!doctype html><title>A blog</title><link rel=icon href=data:,><script>heard = []; onmessage = ({{ data }}) => heard.push(data)</script>\

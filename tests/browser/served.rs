@@ -1,4 +1,4 @@
-//! The page as `playground serve` serves it, in a browser that has other sites open too.
+//! The page as `kafka-playground serve` serves it, in a browser that has other sites open too.
 
 use super::{Outcome, STANDS, ensure};
 use crate::driver::{Browser, Options, Site};
@@ -22,7 +22,7 @@ impl Cluster {
     }
 
     pub(crate) fn start_with(arguments: &[&str]) -> Result<Cluster, String> {
-        let program = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("playground");
+        let program = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("kafka-playground");
         let mut serve = Command::new(&program);
         serve.args(["serve", "--port", "0"]).args(arguments).stdin(Stdio::null()).stdout(Stdio::piped());
         let mut process = serve.spawn().map_err(|e| format!("{}: {e}; run: cargo xtask test", program.display()))?;

@@ -18,7 +18,7 @@ const NUMBERS: &str =
 fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     // Why: two messages that cross are the reason for this loss, and only this view shows them.
     let (browser, site) = open_paused()?;
-    let player = Player::open(TOO_LATE).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    let player = Player::open(TOO_LATE).map_err(|error| format!("{error}"))?;
     browser.go(&format!("{}#{}", site.lab(), link::link(&player.lab, "", "")))?;
     unfold(&browser, "Details")?;
     browser.wait_for("return playground.state().topics.orders?.length === 1 && !!one('button', 'Space-time')")?;

@@ -213,7 +213,7 @@ fn a_failed_load_says_so() -> Outcome {
 fn old_links_and_frames_lead_to_the_lab() -> Outcome {
     // Why: links to runs were shared when the lab stood at the front page's address.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&options(Lang::Ko))?);
-    let player = Player::open(&format!("{OPENING}kill 2\nwait 12s\n")).map_err(|(line, error)| format!("line {line}: {error}"))?;
+    let player = Player::open(&format!("{OPENING}kill 2\nwait 12s\n")).map_err(|error| format!("{error}"))?;
     for query in ["", "?embed"] {
         browser.go("about:blank")?;
         browser.go(&format!("{}{query}#{}", site.address, link::link(&player.lab, "", "")))?;

@@ -144,9 +144,9 @@ pub fn dist() -> Result<(), String> {
 /// Builds the command line as one file that has a site inside. Returns where it is.
 pub fn program(site: &Path, profile: &str) -> Result<PathBuf, String> {
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--bin", "playground", "--features", "playground/page", "--profile", profile]).env("PAGE", site);
+    cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
     run("compiling the program with the page inside", &mut cargo)?;
-    let name = format!("playground{}", std::env::consts::EXE_SUFFIX);
+    let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
     let built = target().join(if profile == "dev" { "debug" } else { profile }).join(&name);
     // Other builds write there too, without the page. A file that runs can't be overwritten, but removed.
     let program = target().join(name);

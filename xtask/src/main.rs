@@ -1,7 +1,6 @@
 //! `cargo xtask`: builds, serves and tests Kafka Playground, and records the answers of real Kafka clusters.
 #![allow(clippy::disallowed_methods)] // Only the core must not read the clock.
 
-mod bench_search;
 mod build;
 mod clients;
 #[allow(dead_code)] // the browser tests use the rest
@@ -24,17 +23,17 @@ use std::process::ExitCode;
 
 const USAGE: &str = "\
 cargo xtask serve [--port N] [--no-open] [--watch] [--release]   build the page and serve it on 127.0.0.1
-cargo xtask serve --kafka [-- ARGUMENT...]                       and a cluster for real clients behind it, as `playground serve ARGUMENT...`
+cargo xtask serve --kafka [-- ARGUMENT...]                       and a cluster for real clients behind it, as `kafka-playground serve ARGUMENT...`
 cargo xtask dist [--page]                                        build the optimised static site in dist/, and a program that has it inside
-cargo xtask test [--native]                                      run every check; --native: only those that need no browser
+cargo xtask test [--native]                                      run all tests; --native: only those that need no browser
+cargo xtask lint                                                 check the format, lints and API documentation
 cargo xtask clients [NAME...] [--kafka | --bootstrap HOST:PORT]  run stock clients against the simulated cluster, a real broker, or yours
 cargo xtask clients --failures | --speed | --franz-tests         run them while brokers die; measure them; run franz-go's own tests
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
-cargo xtask mutants [NAME...]                                    see whether the search finds what is lost without a rule of replication
+cargo xtask mutants [NAME...]                                    remove one replication rule at a time, and check that the search finds data loss
 cargo xtask shot [--out FOLDER]                                  take screenshots of the lab in dist/ in every size, language and theme
 cargo xtask pictures                                             record the README's animation and the preview images
 cargo xtask bench-page                                           measure the page's frames with many messages in flight
-cargo xtask bench-search                                         measure the search natively and in a worker, beside a Stateright model
 cargo xtask record FILE...                                       run scenarios on a real Kafka cluster and write its answers into them
 ";
 
@@ -105,12 +104,12 @@ fn run(given: &[String]) -> Result<(), String> {
             Ok(())
         }
         "test" => test::run(Arguments::read(rest, &["--native"], &[])?.has("--native")),
+        "lint" => Arguments::read(rest, &[], &[]).and_then(|_| test::lint()),
         "clients" => clients::run(rest),
         "mutants" => mutants::run(rest),
         "record" => record(rest),
         "pictures" => Arguments::read(rest, &[], &[]).and_then(|_| pictures::run()),
         "bench-page" => Arguments::read(rest, &[], &[]).and_then(|_| shot::bench()),
-        "bench-search" => Arguments::read(rest, &[], &[]).and_then(|_| bench_search::run()),
         "shot" => {
             let given = Arguments::read(rest, &[], &["--out"])?;
             let default = build::root().join("target/shots");

@@ -75,7 +75,7 @@ impl Copy {
 
     fn compile(&self) -> Result<(), String> {
         let mut cargo = Command::new("cargo");
-        cargo.args(["build", "--quiet", "--package", "playground"]).env("CARGO_TARGET_DIR", self.0.join("target"));
+        cargo.args(["build", "--quiet", "--package", "kafka-playground-cli"]).env("CARGO_TARGET_DIR", self.0.join("target"));
         self.done("compiling the copy", &mut cargo)
     }
 
@@ -87,7 +87,7 @@ impl Copy {
 
     /// Lets each fault strike once in the scenario of a rule. Returns the one that loses a record, if any, and how many cases were tried.
     fn search(&self, rule: &str) -> Result<(Option<String>, u64), String> {
-        let mut search = Command::new(self.0.join("target/debug/playground"));
+        let mut search = Command::new(self.0.join("target/debug/kafka-playground"));
         search.arg("search").arg(folder().join(format!("{rule}.txt"))).args(["--nodes", "brokers,controllers", "--faults", "1", "--json"]);
         // Only `p` has acks=all. Other producers set the scene up, and would lose records with every rule in place.
         search.args(["--meanwhile", "send p t value=a", "--meanwhile", "after 10ms send p t value=b"]);

@@ -10,9 +10,10 @@ mod disk;
 mod network;
 mod run;
 
+use kafka_lab::world::error::{ScenarioError};
 use crate::needs::{self, VERSION};
-use kafka_playground::world::command;
-use kafka_playground::world::script::{Script, Step};
+use kafka_lab::world::command;
+use kafka_lab::world::script::{Script, Step};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -86,7 +87,7 @@ pub(crate) fn run(files: &[String]) -> Result<(), String> {
 
 fn read(scenario: &Path) -> Result<Script, String> {
     let text = fs::read_to_string(scenario).map_err(|e| format!("{}: {e}", scenario.display()))?;
-    Script::parse(&text).map_err(|(line, why)| format!("{}:{line}: {why}", scenario.display()))
+    Script::parse(&text).map_err(|ScenarioError { line, cause: why }| format!("{}:{line}: {why}", scenario.display()))
 }
 
 /// Fails with a list of everything that is missing on this machine.

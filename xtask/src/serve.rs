@@ -20,7 +20,7 @@ impl Options {
         let profile = if self.is_release { build::SITE } else { build::QUICK };
         build::site(&build::quick_site(), profile)?;
         if self.watches {
-            println!("· watching src, www and index.html");
+            println!("· watching the sources");
             std::thread::spawn(move || watch_sources(&build::quick_site(), profile));
         }
         Ok(())
@@ -85,7 +85,7 @@ fn watch_sources(out: &Path, profile: &str) {
 }
 
 fn newest(root: &Path) -> Option<SystemTime> {
-    let mut folders = vec![root.join("src"), root.join("www")];
+    let mut folders = vec![root.join("src"), root.join("www"), root.join("crates/kafka/src"), root.join("crates/lab/src")];
     let mut newest = std::fs::metadata(root.join("index.html")).and_then(|m| m.modified()).ok();
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {

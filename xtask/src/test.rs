@@ -1,6 +1,8 @@
-//! `cargo xtask test`: format, lints, native tests, and the page in a real browser. Missing tools are installed.
+//! `cargo xtask test` and `cargo xtask lint`: native tests, the page in a real browser, and lints. Missing tools are installed or named.
 
 use crate::build::{self, QUICK, TARGET, run as step};
+use crate::driver::{Browser, Options};
+use std::env;
 use std::io::{BufRead, BufReader};
 use std::panic::resume_unwind;
 use std::path::Path;
@@ -25,42 +27,54 @@ fn provide(what: &str, is_there: bool, install: &[&str]) -> Result<(), String> {
     if done { Ok(()) } else { Err(format!("{what} is missing and could not be installed; install it with: {command}")) }
 }
 
-fn provide_tools() -> Result<(), String> {
-    build::ensure_target()?;
+fn provide_linters() -> Result<(), String> {
     let has = |args: &[&str]| Command::new("cargo").args(args).output().is_ok_and(|o| o.status.success());
     provide("rustfmt", has(&["fmt", "--version"]), &["rustup", "component", "add", "rustfmt"])?;
     provide("clippy", has(&["clippy", "--version"]), &["rustup", "component", "add", "clippy"])
 }
 
-/// Installs Chromium, its driver and a Korean font if any of them is missing.
+/// Makes sure that Chrome or Chromium can be driven, and can draw Korean text.
 pub fn provide_browser() -> Result<(), String> {
-    let font = Command::new("fc-list").arg(":lang=ko").output().is_ok_and(|o| !o.stdout.is_empty());
-    if is_there("chromium") && is_there("chromedriver") && font {
-        return Ok(());
+    let browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+    let apps = ["/Applications/Google Chrome.app", "/Applications/Chromium.app"];
+    if env::var_os("CHROME").is_none() && !browsers.into_iter().any(is_there) && !apps.iter().any(|app| Path::new(app).exists()) {
+        install("Chrome or Chromium (set CHROME if it is not on the PATH)", &["chromium"], "brew install --cask google-chrome")?;
     }
-    install("Chromium, its driver or a Korean font", &["chromium", "chromium-driver", "fontconfig", "fonts-noto-cjk"])
+    if !is_there("chromedriver") {
+        install("chromedriver, in the version of your browser", &["chromium-driver"], "brew install --cask chromedriver")?;
+    }
+    // macOS comes with a Korean font.
+    if !cfg!(target_os = "macos") && !Command::new("fc-list").arg(":lang=ko").output().is_ok_and(|o| !o.stdout.is_empty()) {
+        install("a Korean font", &["fontconfig", "fonts-noto-cjk"], "")?;
+    }
+    // Fail now, and not after minutes of compiling, if the driver does not match the browser.
+    Browser::start(&Options::default()).map(|_| ()).map_err(|why| {
+        format!("the browser does not start: {why}\nchromedriver must have the browser's version: https://googlechromelabs.github.io/chrome-for-testing/")
+    })
 }
 
-/// Installs axe, with which the browser tests check that everybody can use the page.
+/// Installs axe, with which the browser tests check accessibility.
 fn provide_axe() -> Result<(), String> {
     let folder = build::root().join("target/axe");
     if folder.join("node_modules/axe-core/axe.min.js").exists() {
         return Ok(());
     }
     if !is_there("npm") {
-        install("npm", &["npm"])?;
+        install("npm", &["npm"], "brew install node")?;
     }
     step("installing axe", Command::new("npm").args(["install", "--no-audit", "--no-fund", "axe-core@4.14.1", "--prefix"]).arg(folder))
 }
 
-/// Installs packages of Debian. If only the user can do that, the error says how.
-fn install(what: &str, packages: &[&str]) -> Result<(), String> {
+/// Installs Debian packages if this is root on Debian, as in a CI container. Otherwise the error has the command that installs them.
+fn install(what: &str, packages: &[&str], on_macos: &str) -> Result<(), String> {
     let is_root = Command::new("id").arg("-u").output().is_ok_and(|o| o.stdout == b"0\n");
     if !is_root || !Path::new("/usr/bin/apt-get").exists() {
-        return Err(format!("{what} is missing; install it, on Debian with: sudo apt-get install {}", packages.join(" ")));
+        let on_debian = format!("sudo apt-get install {} (on Debian)", packages.join(" "));
+        let command = if cfg!(target_os = "macos") { on_macos } else { &on_debian };
+        return Err(format!("missing: {what}\nInstall it with: {command}\nOr run the tests that need no browser: cargo xtask test --native"));
     }
-    step(&format!("{what} is missing: asking Debian for its package lists"), Command::new("apt-get").args(["update", "-qq"]))?;
-    step("installing it", Command::new("apt-get").args(["install", "-y"]).args(packages).env("DEBIAN_FRONTEND", "noninteractive"))
+    step("updating the package lists", Command::new("apt-get").args(["update", "-qq"]))?;
+    step(&format!("installing {what}"), Command::new("apt-get").args(["install", "-y"]).args(packages).env("DEBIAN_FRONTEND", "noninteractive"))
 }
 
 /// A check with its duration and result.
@@ -85,7 +99,7 @@ type Times = Mutex<Vec<(f64, String)>>;
 
 /// Runs tests, and notes how long each takes.
 fn tests(what: &'static str, arguments: &[&str], times: &Times) -> Check {
-    // Stable Rust has tests tell their times only if this variable is set. The compiler must not see it: it would compile everything anew.
+    // On stable Rust, tests report their times only with this variable. It is set for the test programs alone, because it would trigger a full rebuild.
     const RUNNER: &str = r#"target."cfg(unix)".runner = ["env", "RUSTC_BOOTSTRAP=1"]"#;
     check(what, || {
         println!("· {what}");
@@ -114,29 +128,40 @@ fn page(times: &Times) -> Vec<Check> {
         build::program(&build::quick_site(), "dev").map(|_| ())
     });
     // Without a new site, the tests would check an old one.
-    let tests = site.result.is_ok().then(|| tests("the page in headless Chromium", &["--test", "browser"], times));
+    let tests = site.result.is_ok().then(|| tests("the page in a headless browser", &["--test", "browser"], times));
     [site].into_iter().chain(tests).collect()
 }
 
-/// Runs every check, even if an earlier one fails, and prints the results at the end. `native` skips those that need a browser.
+/// Checks the format, Clippy's lints for both targets, and the links in the API documentation.
+pub fn lint() -> Result<(), String> {
+    build::ensure_target()?;
+    provide_linters()?;
+    let for_the_pages = ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
+    let mut doc = Command::new("cargo");
+    doc.args(["doc", "--quiet", "--no-deps", "--lib"]).env("RUSTDOCFLAGS", "-D warnings");
+    let checks = thread::scope(|scope| {
+        let pages = scope.spawn(|| cargo("lints for the browser", &for_the_pages));
+        [
+            cargo("format", &["fmt", "--all", "--check"]),
+            cargo("native lints", &["clippy", "--quiet", "--all-targets", "--all-features", "--", "-D", "warnings"]),
+            check("API documentation", || step("API documentation", &mut doc)),
+            pages.join().unwrap_or_else(|panic| resume_unwind(panic)),
+        ]
+    });
+    summarize(&checks)
+}
+
+/// Runs all tests, even if some fail, and prints the results at the end. `native` skips those that need a browser.
 pub fn run(native: bool) -> Result<(), String> {
-    provide_tools()?;
     if !native {
         provide_browser()?;
         provide_axe()?;
     }
     let times = Times::default();
-    // The page has build folders of its own, so Cargo can work on both sides at once.
+    // The page has its own build folders, so Cargo can build for both targets at once.
     let checks = thread::scope(|scope| {
         let page = scope.spawn(|| if native { Vec::new() } else { page(&times) });
-        let for_the_page =
-            ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
-        let mut checks = vec![
-            cargo("format", &["fmt", "--all", "--check"]),
-            tests("native tests", &[], &times),
-            cargo("native lints", &["clippy", "--quiet", "--all-targets", "--all-features", "--", "-D", "warnings"]),
-            cargo("lints for the browser", &for_the_page),
-        ];
+        let mut checks = vec![tests("native tests", &[], &times)];
         checks.extend(page.join().unwrap_or_else(|panic| resume_unwind(panic)));
         checks
     });
@@ -146,15 +171,20 @@ pub fn run(native: bool) -> Result<(), String> {
     for (seconds, test) in times.iter().take(10) {
         println!("{seconds:>8.1} s  {test}");
     }
+    if native {
+        println!("\nskipped: the page in a headless browser");
+    }
+    summarize(&checks)
+}
+
+/// Prints a line for each check, and fails if any check failed.
+fn summarize(checks: &[Check]) -> Result<(), String> {
     println!();
-    for Check { what, seconds, result } in &checks {
+    for Check { what, seconds, result } in checks {
         match result {
             Ok(()) => println!("    ok {seconds:>4} s  {what}"),
             Err(why) => println!("FAILED {seconds:>4} s  {what}: {why}"),
         }
-    }
-    if native {
-        println!("skipped: the page in headless Chromium");
     }
     let failed = checks.iter().filter(|check| check.result.is_err()).count();
     if failed > 0 { Err(format!("{failed} of {} checks failed", checks.len())) } else { Ok(()) }

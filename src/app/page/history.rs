@@ -1,5 +1,6 @@
 //! The page's address and the browser's history: a link opens a run, and Back leads to the view or the run before.
 
+use kafka_playground::scene::place::Place;
 use super::Page;
 use crate::app::act::{Act, MainView, RailPage, Run, Selected, Sheet, Tab};
 use crate::app::browser::{parameter, storage};
@@ -19,27 +20,6 @@ use web_sys::History;
 /// The browser keeps under this name what is open.
 const PLACE: &str = "place";
 
-/// What is open, besides the run.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct Place {
-    #[serde(skip_serializing_if = "is_default")]
-    main: MainView,
-    page: RailPage,
-    #[serde(skip_serializing_if = "is_default")]
-    selected: Option<String>,
-    /// What is different in the run that stands beside this one, as it is typed.
-    #[serde(skip_serializing_if = "is_default")]
-    twin: Option<String>,
-    /// The folder of a question without an outcome.
-    #[serde(skip_serializing_if = "is_default")]
-    question: Option<String>,
-}
-
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
-}
-
 /// A step of the browser's history, so that Back leads to the view or the run before.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Step {
@@ -52,16 +32,14 @@ pub(super) struct Step {
     twin: Option<String>,
 }
 
-impl Place {
     /// What a link carries of it: only what says something about the run, or the question that the run belongs to.
-    fn view(&self, question: Option<&str>) -> String {
-        let is_about_run = matches!(self.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
-            && matches!(self.main, MainView::Cluster | MainView::SpaceTime);
-        let is_shared = is_about_run || self.twin.is_some() || question.is_some();
-        let place = Place { question: question.map(str::to_owned), ..self.clone() };
+    fn link_view(place: &Place, question: Option<&str>) -> String {
+        let is_about_run = matches!(place.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
+            && matches!(place.main, MainView::Cluster | MainView::SpaceTime);
+        let is_shared = is_about_run || place.twin.is_some() || question.is_some();
+        let place = Place { question: question.map(str::to_owned), ..place.clone() };
         is_shared.then(|| storage::json(&place)).flatten().unwrap_or_default()
     }
-}
 
 impl Page {
     /// Opens the run in the page's address; false if there is none.
@@ -214,7 +192,7 @@ impl Page {
         let twin = run.racks.change().map(Change::to_string);
         let place = Place { main: open.main, page, selected, twin, question: questions.waiting().map(str::to_owned) };
         if place != self.place {
-            session.view = place.view(questions.shared());
+            session.view = link_view(&place, questions.shared());
             if !settings.is_embedded {
                 _ = storage::write_own(PLACE, &place);
             }

@@ -23,6 +23,7 @@ use crate::app::ui::notice::NoticeBar;
 use crate::app::ui::open::Open;
 use crate::app::ui::settings::Settings;
 use bar::Bar;
+use kafka_playground::scene::place::Place;
 use kafka_playground::text::Word;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
@@ -69,7 +70,7 @@ pub(crate) struct Page {
     panels: Panels,
     /// What the browser's history has come to, and what is open as the browser knows it.
     step: history::Step,
-    place: history::Place,
+    place: Place,
     frames: Option<Frames>,
     /// Something changed since panels had new values.
     is_stale: bool,
@@ -115,7 +116,7 @@ impl Component for Page {
             },
             panels: Panels { questions: questions::QuestionsState::remembered(), ..Panels::default() },
             step: history::Step::default(),
-            place: history::Place::default(),
+            place: Place::default(),
             frames: Frames::new(link.callback(Msg::Frame)),
             is_stale: true,
             since_look: 0,

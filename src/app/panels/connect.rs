@@ -68,7 +68,7 @@ kafka-console-consumer.sh --topic orders \
 
 /// A scenario with faults, and the command that runs a test with it.
 const FAULTS: &str = "# faults.txt\nafter 10s kill 1\nafter 25s start 1";
-const TEST: &str = "playground serve faults.txt -- pytest tests/";
+const TEST: &str = "kafka-playground serve faults.txt -- pytest tests/";
 
 #[derive(Default)]
 pub(crate) struct ConnectState {
@@ -146,7 +146,7 @@ fn without_cluster(ui: &Ui) -> Html {
         <section class="panel connect">
             { ui.title(Word::OwnApplication, Html::default()) }
             <p>{ ui.say(Word::NobodyReachesThisPage) }</p>
-            <pre>{ "playground serve" }</pre>
+            <pre>{ "kafka-playground serve" }</pre>
             <p>{ rich(&text::where_the_program_is(ui.lang)) }</p>
         </section>
     }

@@ -1,5 +1,6 @@
 //! What a person does with runs: opens, renames, deletes, copies and saves them.
 
+use kafka_playground::world::error::{ScenarioError};
 use super::questions;
 use crate::app::act::{Act, RailPage, Run, Share};
 use crate::app::browser::files;
@@ -10,7 +11,6 @@ use crate::app::session::runs::view::Copied;
 use crate::app::ui::{Ui, clock_at};
 use js_sys::Date;
 use kafka_playground::lab::link;
-use kafka_playground::lab::player::LineError;
 use kafka_playground::text::{self, Lang, Word, promise};
 use kafka_playground::world::script::Script;
 use std::rc::Rc;
@@ -106,7 +106,7 @@ pub(crate) fn share(session: &Session, what: Share, lang: Lang) -> String {
 }
 
 /// Another run is on the screen, or the list says why not.
-fn is_open(opened: Result<(), (usize, LineError)>, screen: &mut Screen) {
+fn is_open(opened: Result<(), ScenarioError>, screen: &mut Screen) {
     match &opened {
         Ok(()) => screen.begin_again(),
         Err(_) => screen.open.page(RailPage::Runs),

@@ -3,9 +3,10 @@
 pub(crate) mod live;
 pub(crate) mod runs;
 
+use kafka_playground::world::error::{LineError, ScenarioError};
 use crate::app::browser::panic_report;
 use futures_channel::oneshot;
-use kafka_playground::lab::player::{LineError, OPENING, Player, Rate, Typed};
+use kafka_playground::lab::player::{OPENING, Player, Rate, Typed};
 use kafka_playground::scene::compose::DisplayList;
 use kafka_playground::sim::{Micros, SortedMap};
 use kafka_playground::world::apply::CommandId;
@@ -76,7 +77,7 @@ impl Default for Session {
 
 fn opening() -> Player {
     // The scene is the program's own; a test runs it.
-    let mut player = Player::open(OPENING).unwrap_or_else(|(line, error)| panic!("line {line} of the opening scene: {error}"));
+    let mut player = Player::open(OPENING).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("line {line} of the opening scene: {error}"));
     player.playing = false;
     player
 }
@@ -270,7 +271,7 @@ impl Session {
     }
 
     /// Begins a run of another scene. A scene that can't be played changes nothing: the error names its line.
-    pub(crate) fn load(&mut self, scene: &str, source: Source) -> Result<(), (usize, LineError)> {
+    pub(crate) fn load(&mut self, scene: &str, source: Source) -> Result<(), ScenarioError> {
         let mut player = Player::open(scene)?;
         player.playing = self.may_play();
         self.open(player, source);
@@ -290,7 +291,7 @@ impl Session {
     }
 
     /// Goes on with a run that was left, where its playhead was.
-    pub(crate) fn return_to(&mut self, run: RunId) -> Result<(), (usize, LineError)> {
+    pub(crate) fn return_to(&mut self, run: RunId) -> Result<(), ScenarioError> {
         let is_live = self.runs.live() == Some(run);
         let player = if is_live { self.live.as_mut().and_then(Live::take_back) } else { self.runs.open(run)? };
         let Some(mut player) = player else { return Ok(()) };

@@ -79,7 +79,7 @@ pub(super) fn lost() -> Result<(), String> {
     }
     println!("  the simulation says the same, and why:");
     let playground = server.end()?;
-    let why = Command::new(playground).args(["lost", &recording]).output().map_err(|e| format!("playground lost: {e}"))?;
+    let why = Command::new(playground).args(["lost", &recording]).output().map_err(|e| format!("kafka-playground lost: {e}"))?;
     let why = String::from_utf8_lossy(&why.stdout);
     why.lines().for_each(|line| println!("  {line}"));
     if why.contains("acknowledged and lost") { Ok(()) } else { Err("the recorded run lost no records".to_string()) }

@@ -57,9 +57,9 @@ impl Server {
 
     /// Compiles the simulated cluster with a profile, and starts it with more arguments.
     pub(super) fn playground(profile: &str, arguments: &[&str]) -> Result<Server, String> {
-        build::run("compiling the server", Command::new("cargo").args(["build", "--bin", "playground", "--profile", profile]))?;
+        build::run("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
         let folder = if profile == "dev" { "debug" } else { profile };
-        let mut playground = Command::new(build::target().join(folder).join("playground"));
+        let mut playground = Command::new(build::target().join(folder).join("kafka-playground"));
         Server::that_says_its_address(playground.args(["serve", "--port", "0", "--page", "0"]).args(arguments))
     }
 

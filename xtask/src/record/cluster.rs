@@ -4,7 +4,7 @@ use super::client::Client;
 use super::network::Network;
 use super::{Paths, VERSION_ZK};
 use crate::needs::{self, VERSION};
-use kafka_playground::world::command::{self, Configs, Profile, Truncation};
+use kafka_lab::world::command::{self, Configs, Profile, Truncation};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs::{self, File};

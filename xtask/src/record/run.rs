@@ -2,10 +2,10 @@
 
 use super::Paths;
 use super::cluster::{Cluster, object};
-use kafka_playground::world::command::{
+use kafka_lab::world::command::{
     Command, ConfigResource, Configs, Describe, ElectionType, NodeName, Placement, Send, Subscription, TopicPartition,
 };
-use kafka_playground::world::script::Script;
+use kafka_lab::world::script::Script;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Child;

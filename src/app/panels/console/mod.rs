@@ -2,13 +2,13 @@
 
 pub(crate) mod view;
 
+use kafka_playground::world::error::{LineError};
 use crate::app::act::{Act, Tab};
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
 use crate::app::session::Given;
 use crate::app::ui::Ui;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::player::LineError;
 use kafka_playground::text::{Word, help, twin};
 use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::grammar::ParseError;

@@ -1,10 +1,10 @@
 //! The console: one field that takes lines of the scenario language, and what they answered.
 
+use kafka_playground::world::error::{LineError};
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
 use js_sys::Reflect;
 use kafka_playground::lab::is_whole;
-use kafka_playground::lab::player::LineError;
 use kafka_playground::scene::complete::{Completion, complete};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::{Word, line_error};

@@ -5,6 +5,7 @@ mod picture;
 mod shell_scripts;
 pub(crate) mod view;
 
+use kafka_playground::world::error::{ScenarioError};
 use crate::app::screen::Screen;
 use crate::app::session::runs::Source;
 use crate::app::ui::{Ui, focus};
@@ -48,7 +49,7 @@ impl InOutState {
         match started {
             // Without traffic, minutes pass in seconds, and the controller would move leaders before they were seen.
             Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,
-            Some(Err((line, error))) => self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into()),
+            Some(Err(ScenarioError { line, cause: error })) => self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into()),
             None => {}
         }
     }

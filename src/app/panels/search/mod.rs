@@ -8,6 +8,7 @@ mod pace;
 mod view;
 mod work;
 
+use kafka_playground::search::fault::NodeSelector;
 use super::runs;
 use crate::app::act::{Act, RailPage, Search, SearchForm, Sheet, Time};
 use crate::app::browser::worker::Worker;
@@ -130,10 +131,11 @@ impl SearchState {
         self.worker.iter().for_each(|worker| worker.tell(&wish));
     }
 
-    fn question(&self, scenario: &str) -> Question {
+    /// The search that the form describes, or `None` if its promise cannot be parsed.
+    fn question(&self, scenario: &str) -> Option<Question> {
         let SearchForm { kinds, roles, spared, topic, faults, .. } = self.asked.clone();
-        let nodes = roles.iter().map(|role| role.name().to_owned()).collect();
-        Question { promise: self.asked.promise(), kinds, nodes, spared, topic, faults, ..Question::new(scenario) }
+        let nodes = roles.into_iter().map(NodeSelector::Role).collect();
+        Some(Question { promise: promise(&self.asked.promise()).ok()?, kinds, nodes, spared, topic, faults, ..Question::new(scenario) })
     }
 
     fn start(&mut self, task: &Task, screen: &Screen) {
@@ -150,12 +152,13 @@ impl SearchState {
             let scenario = lab.scenario_so_far();
             let with_acks_1 = other_acks(&scenario, lab.world()).filter(|other| other.setting == ACKS_1).map(|other| other.scenario);
             let start = Start { run: session.runs.present(), at: lab.now(), commands: lab.applied(), with_acks_1 };
-            self.begin(self.question(&scenario), start, screen);
+            self.begin(&scenario, start, screen);
         }
     }
 
-    fn begin(&mut self, question: Question, start: Start, screen: &Screen) {
-        let Ok(promise) = promise(&question.promise) else { return };
+    fn begin(&mut self, scenario: &str, start: Start, screen: &Screen) {
+        let Some(question) = self.question(scenario) else { return };
+        let promise = question.promise.clone();
         self.start(&Task::Search(question), screen);
         self.search = Some(Begun {
             promise,
@@ -177,7 +180,7 @@ impl SearchState {
     fn next(&mut self, asked: &SearchForm, screen: &Screen) {
         let Some(Begun { start, report: Some(report), .. }) = self.search.take() else { return };
         self.asked = asked.clone();
-        self.begin(self.question(&report.question.scenario), start, screen);
+        self.begin(&report.question.scenario, start, screen);
     }
 
     /// Opens the searched run with `acks=1` as a run of its own, so that the picture shows what is searched next.
@@ -189,7 +192,7 @@ impl SearchState {
                 screen.begin_again();
                 self.begin_here(screen);
             }
-            Err((line, why)) => (self.refused, self.worker) = (Some(in_both_languages(&SearchError::Scenario(line, why))), None),
+            Err(error) => (self.refused, self.worker) = (Some(in_both_languages(&SearchError::Scenario(error))), None),
         }
     }
 
@@ -269,8 +272,7 @@ impl SearchState {
                 if (screen.run.has_moved || !is_playing && self.priced_at != now) && self.worker.is_none() {
                     self.forget_run();
                 }
-                if self.price.is_none() && self.worker.is_none() && self.refused.is_none() {
-                    let question = self.question(&screen.run.session.borrow().player.lab.scenario_so_far());
+                if self.price.is_none() && self.worker.is_none() && self.refused.is_none() && let Some(question) = self.question(&screen.run.session.borrow().player.lab.scenario_so_far()) {
                     self.start(&Task::Price(question), screen);
                     self.priced_at = now;
                 }

@@ -271,9 +271,9 @@ fn buttons(ui: &Ui, answer: &Answer) -> Html {
 }
 
 /// The traffic of a search in the words of its form. Each partition has two lines, of which the second begins with `after`.
-fn sends(ui: &Ui, line: &str) -> Option<Html> {
-    let Ok(Command::Send { producer, send }) = Command::parse(line) else { return None };
-    Some(html! { <div>{ rich(&sends_meanwhile(ui.lang, &producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
+fn sends(ui: &Ui, command: &Command) -> Option<Html> {
+    let Command::Send { producer, send } = command else { return None };
+    Some(html! { <div>{ rich(&sends_meanwhile(ui.lang, producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
 }
 
 /// What the verdict rests on, and what it says nothing about.
@@ -294,7 +294,7 @@ fn covered(ui: &Ui, asked: &SearchForm, report: &Report, goes_on: bool) -> Html 
     };
     let meanwhile = match &question.meanwhile[..] {
         [] => html! { ui.say(Word::NobodySends) },
-        lines => lines.iter().filter_map(|line| sends(ui, line)).collect(),
+        commands => commands.iter().filter_map(|command| sends(ui, command)).collect(),
     };
     let others = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind));
     html! {

@@ -1,9 +1,9 @@
 //! The commands that change a configuration, and restart or reopen whatever needs it.
 
+use kafka_playground::world::error::{LineError};
 use crate::app::act::ConfigOf;
 use crate::app::screen::Screen;
 use kafka_playground::kafka::config::{self, Scope, Update};
-use kafka_playground::lab::player::LineError;
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::{Command, ConfigResource};

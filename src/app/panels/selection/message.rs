@@ -42,7 +42,7 @@ pub(super) fn read(world: &World, id: u64) -> Option<MessagePanel> {
 }
 
 fn name(request: &Request, response: Option<&Response>) -> String {
-    format!("{}{}", request.name(), if response.is_some() { " response" } else { "" })
+    format!("{}{}", request.api().name(), if response.is_some() { " response" } else { "" })
 }
 
 /// What a request carries, a line for each partition, by Kafka's names of the fields.
@@ -85,7 +85,7 @@ fn request_lines(request: &Request) -> Vec<String> {
 fn response_lines(response: &Response) -> Vec<String> {
     match response {
         Response::Produce(partitions) => {
-            partitions.iter().map(|(partition, error, base, _)| format!("{partition} {} baseOffset={base}", error.name())).collect()
+            partitions.iter().map(|of| format!("{} {} baseOffset={}", of.partition, of.error.name(), of.base_offset)).collect()
         }
         Response::Fetch(partitions) => partitions
             .iter()

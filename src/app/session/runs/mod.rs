@@ -3,10 +3,11 @@
 mod picture;
 pub(crate) mod view;
 
+use kafka_playground::world::error::{ScenarioError};
 use crate::app::browser::{panic_report, storage};
 use crate::app::ui::{clock_at, set_if_changed};
 use js_sys::Date;
-use kafka_playground::lab::player::{LineError, Player, Rate};
+use kafka_playground::lab::player::{Player, Rate};
 use kafka_playground::lab::{Lab, scenario_of};
 use kafka_playground::scene::timeline::Timeline;
 use kafka_playground::sim::{EPOCH, Micros};
@@ -125,7 +126,7 @@ pub(crate) struct RunsState {
     /// When it was copied, in milliseconds since 1970.
     pub(crate) copied_at: f64,
     /// Why the last run or file wasn't opened, and at which line.
-    pub(crate) error: Option<(usize, LineError)>,
+    pub(crate) error: Option<ScenarioError>,
     /// The run of the last visit wasn't opened, because it broke the program.
     pub(crate) is_held_back: bool,
     /// The run and the number of its commands that the browser has, and when it was last given something.
@@ -225,7 +226,7 @@ impl Run {
         }
     }
 
-    fn open(&self) -> Result<Player, (usize, LineError)> {
+    fn open(&self) -> Result<Player, ScenarioError> {
         let mut player = Player::open(&format!("{}{}\n", self.scenario, When { at: self.end, steps: None }))?;
         if let Source::Twin { opening, .. } = self.source {
             player.lab.prepared(opening);
@@ -300,7 +301,7 @@ impl RunsState {
     }
 
     /// Runs a run of the list. It may break the program, so the next visit doesn't begin with it unless it has gone on for a while.
-    pub(crate) fn open(&mut self, id: RunId) -> Result<Option<Player>, (usize, LineError)> {
+    pub(crate) fn open(&mut self, id: RunId) -> Result<Option<Player>, ScenarioError> {
         let Some(run) = self.others.iter().find(|run| run.id == id) else { return Ok(None) };
         panic_report::doubt();
         self.doubted_since = Some(Date::now());

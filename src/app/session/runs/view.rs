@@ -1,12 +1,12 @@
 //! The list of runs in the rail: each opens with a click, and can be renamed or deleted.
 
+use kafka_playground::world::error::{ScenarioError};
 use super::RunId;
 use super::picture::Picture;
 use crate::app::act::{self, Act, RailPage, Share};
 use crate::app::browser::files;
 use crate::app::ui::still::{has, use_still};
 use crate::app::ui::{Ui, aria, icon, rich};
-use kafka_playground::lab::player::LineError;
 use kafka_playground::text::{Rich, Word, run_refused};
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
@@ -53,7 +53,7 @@ pub(crate) struct RunsView {
     pub(crate) rows: Vec<Row>,
     pub(crate) shared: Option<Copied>,
     /// Why the last run or file wasn't opened, and at which line.
-    pub(crate) error: Option<(usize, LineError)>,
+    pub(crate) error: Option<ScenarioError>,
     /// The browser refuses to keep runs.
     pub(crate) is_refused: bool,
     /// The run of the last visit wasn't opened, because it broke the program.
@@ -98,7 +98,7 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
                     <Item key={row.id} {ui} row={row.clone()} />
                 }
             </ol>
-            if let Some((line, error)) = &view.error {
+            if let Some(ScenarioError { line, cause: error }) = &view.error {
                 <p class="runs-error" role="alert">{ rich(&run_refused(ui.lang, *line, error)) }</p>
             }
             <p class={classes!("small", if view.is_refused { "bad" } else { "dim" })}>{ ui.say(kept) }</p>

@@ -1,0 +1,51 @@
+# Searches one share of `kafka-playground search` in each pod. Put your scenario into the ConfigMap, an image that has `kafka-playground` into `image`, and as
+# many shares as you like into both `completions` and SHARES. Then:
+#
+#   kubectl apply --filename kubernetes.yaml
+#   kubectl wait --for=condition=complete --timeout=1h job/search
+#   kubectl logs --selector job-name=search --tail=-1 --max-log-requests=100 > results.json
+#   kafka-playground search merge results.json
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: search
+data:
+  scenario.txt: |
+    cluster brokers=3
+    topic orders replicas=1,2,3 min.insync.replicas=2
+    producer p1
+    produce p1 orders value=first
+    wait 1s
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: search
+spec:
+  completionMode: Indexed
+  completions: 20
+  parallelism: 20
+  backoffLimit: 5
+  template:
+    spec:
+      restartPolicy: Never
+      containers:
+        - name: search
+          image: kafka-playground
+          env:
+            - name: SHARES
+              value: "20"
+            - name: SCENARIO
+              value: /scenario/scenario.txt
+          # 1 says that something is lost, and is no failure.
+          command:
+            - sh
+            - -c
+            - kafka-playground search "$SCENARIO" --faults 2 --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARES" --json || [ $? = 1 ]
+          volumeMounts:
+            - name: scenario
+              mountPath: /scenario
+      volumes:
+        - name: scenario
+          configMap:
+            name: search

@@ -1,0 +1,248 @@
+//! `kafka-playground fuzz`: gives broken links, scenarios, stored worlds, questions and metadata logs to everything that reads them. Nothing may panic or hang.
+
+use kafka_playground::incident::report::Report;
+use kafka_playground::incident::{File, reader, simulate, why};
+use kafka_playground::lab::player::OPENING;
+use kafka_playground::lab::{golden, link, runner};
+use kafka_playground::question::{Question, Texts};
+use kafka_playground::sim::rng::Rng;
+use kafka_playground::text::{Lang, incident};
+use kafka_playground::world::World;
+use kafka_playground::world::command::Command;
+use kafka_playground::world::script::Script;
+use kafka_playground::world::store::pack;
+use std::cell::RefCell;
+use std::time::{Duration, Instant};
+
+/// A run as the page links it.
+const LINK: &str = include_str!("../../../lab/tests/links/acts-20.txt");
+const QUESTION: [&str; 3] = [
+    include_str!("../../../../www/questions/acks/scenario.txt"),
+    include_str!("../../../../www/questions/acks/en.txt"),
+    include_str!("../../../../www/questions/acks/ko.txt"),
+];
+/// Snapshots and segments of a real cluster, and a dump of another.
+const LOGS: [(&str, &[u8]); 5] = [
+    ("00000000000000000000.log", include_bytes!("../../../../tests/kafka/incidents/lost-orders/__cluster_metadata-0/00000000000000000000.log")),
+    (
+        "00000000000000000195-0000000001.checkpoint",
+        include_bytes!("../../../../tests/kafka/incidents/week-old-cluster/__cluster_metadata-0/00000000000000000195-0000000001.checkpoint"),
+    ),
+    (
+        "00000000000000000190.log",
+        include_bytes!("../../../../tests/kafka/incidents/week-old-cluster/__cluster_metadata-0/00000000000000000190.log"),
+    ),
+    (
+        "00000000000000000220.log",
+        include_bytes!("../../../../tests/kafka/incidents/week-old-cluster/__cluster_metadata-0/00000000000000000220.log"),
+    ),
+    ("dump.txt", include_bytes!("../../../../tests/kafka/incidents/reassignment-stuck/dump.txt")),
+];
+/// The lines of a dump to try at once: reading JSON takes long.
+const DUMPED: usize = 60;
+/// What breaks readers: ends of ranges, quotes, and letters of several bytes.
+const PIECES: &[&str] = &[
+    "@9",
+    "@99999999999999999999",
+    "+1",
+    "-",
+    ".",
+    "=",
+    "\"",
+    "\\u",
+    "#",
+    "----",
+    "\n",
+    "\r\n",
+    "\0",
+    "사과",
+    "{",
+    "{1 =2}",
+    "**",
+    "`",
+    "ask ",
+    "goal ",
+    "wait 1h",
+    "count=10000",
+    "9223372036854775807",
+    " ",
+];
+/// Running takes a thousand times as long as reading.
+const RUN_ONE_IN: u64 = 2_000;
+const STEPS: u64 = 2_000;
+
+thread_local! {
+    static INPUT: RefCell<String> = RefCell::default();
+    static LOG: RefCell<Vec<File>> = RefCell::default();
+}
+
+/// What was tried.
+#[derive(Debug, Default)]
+pub(crate) struct Tried {
+    /// How many inputs could be read all the same.
+    pub(crate) read: u64,
+    pub(crate) slowest: Duration,
+}
+
+/// Tries this many inputs, the same for the same seed. A panic prints the input that caused it.
+pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
+    let usual = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        INPUT.with_borrow(|input| eprintln!("{input:?}"));
+        LOG.with_borrow(|log| eprintln!("{log:?}"));
+        usual(panic);
+    }));
+    let mut rng = Rng::stream(seed, "fuzz");
+    let mut tried = Tried::default();
+    let [link, _, scenario] = Vec::from_iter(LINK.splitn(3, '\n'))[..] else { return tried };
+    let stored = runner::run(OPENING).world.store();
+    for _ in 0..inputs {
+        let which = rng.below(13);
+        if which == 12 {
+            let line = broken_world(&stored, &mut rng);
+            let start = Instant::now();
+            INPUT.with_borrow_mut(|kept| kept.clone_from(&line));
+            tried.read += u64::from(Command::parse(&line).is_ok_and(|command| World::new().apply(&command).is_ok()));
+            tried.slowest = tried.slowest.max(start.elapsed());
+            continue;
+        }
+        if which >= 8 {
+            let log = broken_log(&mut rng);
+            INPUT.with_borrow_mut(String::clear);
+            LOG.with_borrow_mut(|kept| kept.clone_from(&log));
+            let start = Instant::now();
+            tried.read += u64::from(is_told(log, &mut rng));
+            tried.slowest = tried.slowest.max(start.elapsed());
+            continue;
+        }
+        let sample = match which {
+            0..=3 => link.trim_start_matches('#'),
+            4 => scenario,
+            5 => OPENING,
+            6 => golden::SCENARIO,
+            _ => QUESTION[rng.below(3) as usize],
+        };
+        let input = broken(sample, &mut rng);
+        let start = Instant::now();
+        INPUT.with_borrow_mut(|kept| kept.clone_from(&input));
+        tried.read += u64::from(match which {
+            0..=3 => link::read(&input).is_ok(),
+            4..=6 => {
+                if rng.ratio(1, RUN_ONE_IN) {
+                    runner::run_within(STEPS, &input);
+                }
+                Script::parse(&input).is_ok_and(|script| {
+                    script.print(&script.expected());
+                    true
+                })
+            }
+            _ => {
+                let texts = QUESTION.map(|own| Some(if own == sample { &input } else { own }.to_owned()));
+                Question::parse(&Texts(texts)).is_ok()
+            }
+        });
+        tried.slowest = tried.slowest.max(start.elapsed());
+    }
+    tried
+}
+
+/// A stored world with a few mistakes. Its checksum fits, or nothing behind it would be tried.
+fn broken_world(stored: &[u8], rng: &mut Rng) -> String {
+    let mut bytes = stored.to_vec();
+    for _ in 0..=rng.below(3) {
+        let at = rng.below(bytes.len() as u64) as usize;
+        bytes[at] = rng.below(256) as u8;
+    }
+    format!("world {}", pack(&bytes))
+}
+
+/// Reads a log and tells everything that the page would.
+fn is_told(log: Vec<File>, rng: &mut Rng) -> bool {
+    let Ok(past) = reader::read(log) else { return false };
+    let report = Report::new(&past);
+    incident::markdown(Lang::En, &past, &report);
+    let moments = rng.below(past.moments.len() as u64 + 1) as usize;
+    past.describe(moments);
+    simulate::simulation(&past, moments, None);
+    for id in report.offline.iter().chain(&report.short).flat_map(|outage| &outage.partitions).take(4) {
+        why::why(&past, *id, moments).iter().for_each(|step| _ = incident::cause(Lang::Ko, step));
+    }
+    true
+}
+
+/// The files of a log with a few mistakes. Mostly the checksums fit, or nothing behind them would be tried.
+fn broken_log(rng: &mut Rng) -> Vec<File> {
+    let (path, data) = LOGS[rng.below(LOGS.len() as u64) as usize];
+    let file = |path: &str, data: Vec<u8>| File { path: path.to_owned(), data };
+    if path.ends_with(".txt") {
+        let lines: Vec<&[u8]> = data.split_inclusive(|byte| *byte == b'\n').collect();
+        let from = rng.below((lines.len() - DUMPED) as u64) as usize;
+        let text = String::from_utf8_lossy(&[lines[..DUMPED].concat(), lines[from..from + DUMPED].concat()].concat()).into_owned();
+        return vec![file(path, broken(&text, rng).into_bytes())];
+    }
+    let mut data = data.to_vec();
+    for _ in 0..=rng.below(3) {
+        if data.is_empty() {
+            break;
+        }
+        let at = rng.below(data.len() as u64) as usize;
+        let to = (at + rng.below(6) as usize).min(data.len());
+        match rng.below(8) {
+            0 => data.truncate(at.max(1)),
+            1 => _ = data.drain(at..to),
+            2 => data[at..to].fill(0xff),
+            _ => data[at] = rng.below(256) as u8,
+        }
+    }
+    if rng.ratio(7, 8) {
+        seal(&mut data);
+    }
+    let others = LOGS[1..4].iter().filter(|(other, _)| *other != path).map(|(path, data)| file(path, data.to_vec()));
+    let others: Vec<File> = if path == LOGS[0].0 { Vec::new() } else { others.collect() };
+    [vec![file(path, data)], others].concat()
+}
+
+/// Gives every batch the checksum of what it now holds.
+fn seal(data: &mut [u8]) {
+    let mut at = 0;
+    while let Some(length) = data.get(at + 8..at + 12).and_then(|length| length.try_into().ok()).map(i32::from_be_bytes) {
+        let Some(batch) =
+            usize::try_from(length).ok().and_then(|length| data.get_mut(at..at + 12 + length)).filter(|batch| batch.len() > 21)
+        else {
+            return;
+        };
+        let checksum = crc32c::crc32c(&batch[21..]).to_be_bytes();
+        batch[17..21].copy_from_slice(&checksum);
+        at += batch.len();
+    }
+}
+
+/// A text with up to four small mistakes.
+fn broken(text: &str, rng: &mut Rng) -> String {
+    let mut bytes = text.as_bytes().to_vec();
+    for _ in 0..=rng.below(4) {
+        let at = rng.below(bytes.len() as u64 + 1) as usize;
+        let to = (at + rng.below(12) as usize).min(bytes.len());
+        match rng.below(6) {
+            0 => _ = bytes.drain(at..to),
+            1 => bytes[at..to].fill(32 + rng.below(95) as u8),
+            2 => bytes.truncate(at),
+            3 => _ = bytes.splice(at..at, bytes[at..to].to_vec()),
+            4 => _ = bytes.splice(at..to, PIECES[rng.below(PIECES.len() as u64) as usize].bytes()),
+            _ => bytes[at..to].reverse(),
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // A link comes from anyone, and a file may be damaged. Ten million inputs were tried once; this tries some of each kind.
+    #[test]
+    fn nothing_that_is_read_can_break_the_program() {
+        let tried = fuzz(1_000, 1);
+        assert!(tried.read > 30, "{tried:?}");
+    }
+}

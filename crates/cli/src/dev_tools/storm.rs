@@ -1,0 +1,45 @@
+//! `kafka-playground storm`: many runs with random faults.
+
+use crate::search::shard;
+use crate::{DIFFERS, GOOD};
+use kafka_playground::lab::storm;
+use std::io::{self, Write};
+
+/// Run random commands and faults, and check every invariant after every step
+///
+/// Afterwards the faults end and the cluster must recover. For a seed that fails, prints the scenario that replays it.
+#[derive(clap::Args)]
+pub(crate) struct Storm {
+    /// Number of seeds, starting at 0
+    #[arg(long, default_value_t = 100)]
+    seeds: u64,
+    /// Run only the I-th of N equal shares of them, from 1/N to N/N
+    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
+    shard: (u64, u64),
+    /// Steps with faults for each seed
+    #[arg(long, default_value_t = storm::STEPS)]
+    steps: u64,
+}
+
+impl Storm {
+    pub(crate) fn run(self, out: &mut impl Write) -> io::Result<u8> {
+        let (mut code, mut storms, mut steps_checked, mut acknowledged) = (GOOD, 0, 0, 0);
+        let (share, shares) = self.shard;
+        for seed in (share - 1..self.seeds).step_by(usize::try_from(shares).unwrap_or(usize::MAX)) {
+            match storm::run(seed, self.steps) {
+                Ok(storm) => {
+                    storms += 1;
+                    steps_checked += storm.steps;
+                    acknowledged += storm.promised;
+                }
+                Err(why) => {
+                    code = DIFFERS;
+                    writeln!(out, "{why}")?;
+                    out.flush()?;
+                }
+            }
+        }
+        writeln!(out, "{storms} storms held every invariant: {steps_checked} steps checked, {acknowledged} acknowledged records survived")?;
+        Ok(code)
+    }
+}

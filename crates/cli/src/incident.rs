@@ -1,0 +1,147 @@
+//! `kafka-playground incident`: reads a metadata log from the disk and prints what it says.
+
+use crate::print;
+use kafka_playground::incident::report::{Absence, Election, Handover, Id, Outage, Report, Risk, Span};
+use kafka_playground::incident::source::FOLDER;
+use kafka_playground::incident::{Damage, File, Incident, reader};
+use kafka_playground::text::{Lang, incident as text};
+use serde_json::json;
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// The folder __cluster_metadata-0 of any controller or broker, one of its .log files, or what
+    /// `kafka-dump-log.sh --cluster-metadata-decoder` printed; `-` reads standard input
+    path: String,
+    /// Print `describe brokers` and `describe topic` for every topic after the record with this offset
+    #[arg(long, value_name = "OFFSET")]
+    at: Option<i64>,
+    /// Print the report or the state as one JSON object
+    #[arg(long)]
+    json: bool,
+    /// Print the report in Korean
+    #[arg(long)]
+    korean: bool,
+}
+
+impl Options {
+    pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<u8> {
+        print(self.text().map_err(|error| format!("{}: {error}", self.path)), out)
+    }
+
+    fn text(&self) -> Result<String, String> {
+        let lang = if self.korean { Lang::Ko } else { Lang::En };
+        let incident = reader::read(files(&self.path, lang)?).map_err(|refused| text::refused(lang, &refused))?;
+        let report = || Report::new(&incident);
+        match self.at {
+            Some(offset) => {
+                state(&incident, offset, lang).map(|state| if self.json { json_state(&incident, offset, &state) } else { state })
+            }
+            None if self.json => Ok(json_report(&incident, &report())),
+            None => Ok(text::markdown(lang, &incident, &report())),
+        }
+    }
+}
+
+/// The answers as a scenario's runner gives them in JSON.
+fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
+    let answers = state.split("\n\n").filter_map(|answer| {
+        let (command, lines) = answer.split_once("\n----\n")?;
+        Some(json!({ "command": command, "answer": lines.lines().collect::<Vec<_>>() }))
+    });
+    let time = incident.moments.get(incident.after_offset(offset).saturating_sub(1)).map(|moment| moment.time);
+    format!("{}\n", json!({ "offset": offset, "time": time, "state": answers.collect::<Vec<_>>() }))
+}
+
+/// Times are milliseconds since 1970. An outage that had not ended has no `to`.
+fn json_report(incident: &Incident, report: &Report) -> String {
+    let names = |ids: &[Id]| ids.iter().map(|(topic, partition)| incident.name(*topic, *partition)).collect::<Vec<_>>();
+    let to = |span: &Span| span.ended.map(|_| span.to);
+    let outage = |outage: &Outage| json!({ "partitions": names(&outage.partitions), "from": outage.span.from, "to": to(&outage.span), "ms": outage.span.length() });
+    let outages = |outages: &[Outage]| outages.iter().map(outage).collect::<Vec<_>>();
+    let election = |election: &Election| {
+        let (risk, from, to, all) = match election.risk {
+            Risk::Unclean { from, to, all } => ("unclean", Some(from), Some(to), Some(all)),
+            Risk::Crashed => ("crashed", None, None, None),
+        };
+        json!({ "partitions": names(&election.partitions), "time": election.time, "leader": election.leader, "risk": risk, "from": from, "to": to, "acksAll": all })
+    };
+    let absence = |absence: &Absence| {
+        let gone = format!("{:?}", absence.gone).to_lowercase();
+        let span = &absence.span;
+        json!({ "broker": absence.broker, "from": span.from, "to": to(span), "ms": span.length(), "gone": gone, "sameProcess": absence.same_process })
+    };
+    let handover =
+        |change: &Handover| json!({ "from": change.from, "to": change.to, "time": change.time, "silentFrom": change.silent_since });
+    let broken = |damage: &Damage| json!({ "file": &*damage.file, "byte": damage.byte, "fault": format!("{:?}", damage.fault), "after": damage.after });
+    let value = json!({
+        "offsets": incident.offsets,
+        "from": incident.times.0,
+        "to": incident.times.1,
+        "mayHaveLost": report.elections.iter().map(election).collect::<Vec<_>>(),
+        "withoutLeader": outages(&report.offline),
+        "underMinIsr": outages(&report.short),
+        "onOneReplica": outages(&report.alone),
+        "brokersAway": report.absences.iter().map(absence).collect::<Vec<_>>(),
+        "controllers": report.handovers.iter().map(handover).collect::<Vec<_>>(),
+        "damage": incident.damage.iter().map(broken).collect::<Vec<_>>(),
+        "missing": incident.missing.iter().map(|missing| json!([missing.from, missing.to - 1])).collect::<Vec<_>>(),
+        "unknownRecords": incident.unknown,
+    });
+    format!("{value:#}\n")
+}
+
+fn state(incident: &Incident, offset: i64, lang: Lang) -> Result<String, String> {
+    match incident.offsets {
+        Some((first, last)) if (first..=last).contains(&offset) => Ok(incident.describe(incident.after_offset(offset))),
+        Some((first, last)) => Err(text::unknown_offset(lang, offset, first, last)),
+        None => Ok(String::new()),
+    }
+}
+
+/// Standard input, a single file, or the files of a log's folder, which may lie deeper in the one that is named.
+fn files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
+    let failed = |error: io::Error| error.to_string();
+    if path == "-" {
+        let mut data = Vec::new();
+        io::stdin().read_to_end(&mut data).map_err(failed)?;
+        return Ok(vec![File { path: path.to_owned(), data }]);
+    }
+    let path = Path::new(path);
+    if !path.is_dir() {
+        return Ok(vec![file(path).map_err(failed)?]);
+    }
+    let logs = logs(path, DEEPEST).map_err(failed)?;
+    if logs.len() > 1 {
+        return Err(text::several(lang, &logs.iter().map(|log| log.to_string_lossy()).collect::<Vec<_>>().join(", "), logs.len()));
+    }
+    let folder = logs.first().map_or(path, PathBuf::as_path);
+    let entries = std::fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>).map_err(failed)?;
+    entries.iter().map(std::fs::DirEntry::path).filter(|path| path.is_file()).map(|path| file(&path).map_err(failed)).collect()
+}
+
+/// How many folders deep a log is looked for.
+const DEEPEST: usize = 6;
+
+/// The folders of metadata logs below this one.
+fn logs(folder: &Path, deepest: usize) -> io::Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(folder)? {
+        let entry = entry?;
+        if !entry.file_type()?.is_dir() {
+            continue;
+        }
+        if entry.file_name() == FOLDER {
+            found.push(entry.path());
+        } else if deepest > 0 {
+            found.extend(logs(&entry.path(), deepest - 1)?);
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
+fn file(path: &Path) -> io::Result<File> {
+    Ok(File { path: path.to_string_lossy().into_owned(), data: std::fs::read(path)? })
+}

@@ -1,0 +1,125 @@
+//! The command line: runs scenarios, questions and random faults natively, and reads what real clusters wrote.
+#![allow(clippy::disallowed_methods)] // Only the core must not read the clock.
+
+mod compare;
+#[cfg(any(test, feature = "dev-tools"))]
+mod dev_tools;
+mod diff;
+mod incident;
+mod lost;
+mod question;
+mod report;
+mod run;
+mod search;
+mod serve;
+
+pub use serve::server::{CommandError, Server};
+
+use clap::{Parser, Subcommand};
+use kafka_playground::text::{Lang, help};
+use std::io::{self, BufWriter, Write};
+use std::process::ExitCode;
+
+/// See, break and understand Apache Kafka: a deterministic simulation.
+#[derive(Parser)]
+#[command(name = "kafka-playground", version, disable_help_subcommand = true, max_term_width = 140, after_help = AFTER_HELP)]
+struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+const AFTER_HELP: &str = "\
+Exit codes: 0 success; 1 an answer or a run differs, or an invariant or a promise is broken; 2 a file or line cannot be read, or a command is refused.
+
+Example: printf 'cluster brokers=3\\ntopic orders partitions=2 replication=3\\ndescribe topic orders\\n' | kafka-playground run -";
+
+// A command with options of its own is described beside them. A line here would hide that text.
+#[derive(Subcommand)]
+enum Command {
+    Run(run::Run),
+    Serve(serve::Serve),
+    /// Report what went wrong in a real cluster, worst first, from its metadata log
+    Incident(incident::Options),
+    Report(report::Options),
+    Compare(compare::Compare),
+    /// Say which acknowledged records a run lost, and why; exit with 1 if there are any
+    Lost {
+        /// A scenario, a link, or what `serve --save` kept; `-` reads standard input
+        file: String,
+    },
+    /// Run a scenario and print its link, to put behind the address of the page
+    Link {
+        /// A scenario; `-` reads standard input
+        file: String,
+    },
+    /// Check, join and draft questions for learners
+    #[command(subcommand)]
+    Question(question::Command),
+    Search(Box<search::Search>),
+    #[cfg(any(test, feature = "dev-tools"))]
+    #[command(flatten)]
+    DevTool(dev_tools::DevTool),
+    /// List the commands of a scenario with an example each, or say what one of them does
+    Help {
+        command: Option<String>,
+    },
+}
+
+/// How a command ended, as an exit code.
+const GOOD: u8 = 0;
+const DIFFERS: u8 = 1;
+const WRONG: u8 = 2;
+
+/// Runs the command line with the arguments of this process.
+pub fn main() -> ExitCode {
+    let mut out = BufWriter::new(io::stdout().lock());
+    let code = match Arguments::parse().command {
+        Command::Run(run) => run.run(&mut out),
+        Command::Serve(serve) => serve.run(&mut out),
+        Command::Incident(options) => options.print(&mut out),
+        Command::Report(options) => options.print(&mut out),
+        Command::Compare(compare) => compare.print(&mut out),
+        Command::Lost { file } => lost::print(&file, &mut out),
+        Command::Link { file } => run::print_link(&file, &mut out),
+        Command::Question(command) => command.run(&mut out),
+        Command::Search(search) => search.run(&mut out),
+        #[cfg(any(test, feature = "dev-tools"))]
+        Command::DevTool(tool) => tool.run(&mut out),
+        Command::Help { command } => {
+            let lines = help(Lang::En, &format!("help {}", command.unwrap_or_default())).unwrap_or_default();
+            lines.iter().try_for_each(|line| writeln!(out, "{line}")).map(|()| GOOD)
+        }
+    };
+    // A reader may stop early (`| head`); that is not an error.
+    match code.and_then(|code| out.flush().map(|()| code)) {
+        Ok(code) => ExitCode::from(code),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("kafka-playground: {error}");
+            ExitCode::from(WRONG)
+        }
+    }
+}
+
+/// Prints a text, or why there is none.
+fn print(text: Result<String, String>, out: &mut impl Write) -> io::Result<u8> {
+    match text {
+        Ok(text) => out.write_all(text.as_bytes()).map(|()| GOOD),
+        Err(error) => {
+            eprintln!("{error}");
+            Ok(WRONG)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory;
+
+    // clap finds two options of one name, and the like, only when the command is used.
+    #[test]
+    fn every_command_can_be_parsed() {
+        Arguments::command().debug_assert();
+    }
+}

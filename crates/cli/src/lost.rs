@@ -1,0 +1,46 @@
+//! `kafka-playground lost`: which acknowledged records a run lost, and what led to it.
+
+use kafka_playground::world::error::{ScenarioError};
+use crate::{DIFFERS, GOOD, WRONG, run};
+use kafka_playground::lab::Lab;
+use kafka_playground::lab::player::Player;
+use kafka_playground::lab::why::{Question, lost_at, why};
+use kafka_playground::sim::EPOCH;
+use kafka_playground::text::{self, Lang};
+use std::io::{self, Write};
+
+pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
+    match Player::open(&run::read(file)?) {
+        Ok(player) => tell(&player.lab, out),
+        Err(ScenarioError { line, cause: why }) => {
+            eprintln!("{file}:{line}: {why}");
+            Ok(WRONG)
+        }
+    }
+}
+
+/// Tells it of a run that is there already.
+pub(crate) fn tell(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
+    let lost: Vec<_> = lab.world().ledger.lost().collect();
+    // Neighbours were mostly lost together. Their chains are the same but for the moment in which each was written.
+    for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
+        let [(partition, first), ..] = together else { continue };
+        let last = together.last().map_or(first.offset, |(_, last)| last.offset);
+        let at = lost_at(lab, partition, *first).map(|at| format!(" ({})", text::clock(at - EPOCH))).unwrap_or_default();
+        match together.len() {
+            1 => writeln!(out, "{partition}@{last} was acknowledged and lost{at}:")?,
+            count => writeln!(out, "{partition}@{}–{last}: {count} records were acknowledged and lost{at}. The first one:", first.offset)?,
+        }
+        tell_why(lab, &Question::Record((*partition).clone(), *first), out)?;
+    }
+    Ok(if lost.is_empty() { GOOD } else { DIFFERS })
+}
+
+/// Prints what led to something, a line for each moment.
+pub(crate) fn tell_why(lab: &Lab, question: &Question, out: &mut impl Write) -> io::Result<()> {
+    for moment in why(lab, question) {
+        let told = text::moment(Lang::En, lab.world(), &moment);
+        writeln!(out, "  {}  {} {}", text::clock(moment.at - EPOCH), told.who, told.said.text())?;
+    }
+    Ok(())
+}

@@ -1,0 +1,5 @@
+//! The program `kafka-playground`.
+
+fn main() -> std::process::ExitCode {
+    kafka_playground_cli::main()
+}

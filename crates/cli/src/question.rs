@@ -1,0 +1,182 @@
+//! `kafka-playground question`: checks questions, joins them to a lesson, and drafts one from a run.
+
+use kafka_playground::world::error::{ScenarioError};
+use crate::{GOOD, WRONG, print, run};
+use kafka_playground::question::index::{self, Entry};
+use kafka_playground::question::{FILES, Question, QuestionError, Run, Texts, draft, link_of};
+use kafka_playground::sim::EPOCH;
+use kafka_playground::text::{Lang, clock};
+use std::fs;
+use std::io::{self, Write};
+use std::path::Path;
+
+/// Lists the questions of a shelf, in their order.
+const INDEX: &str = "index.txt";
+
+#[derive(clap::Subcommand)]
+pub(crate) enum Command {
+    /// Run each question with every value to try; say how each run ends, or what is wrong and where
+    ///
+    /// www/questions/README.md says how to write one.
+    Check {
+        /// Folders with a question or an index.txt, or lessons as files
+        #[arg(required = true, value_name = "FOLDER")]
+        folders: Vec<String>,
+    },
+    /// Print the link that asks these questions one after another, to put behind the address of the page
+    Link {
+        #[arg(required = true, value_name = "FOLDER")]
+        folders: Vec<String>,
+    },
+    /// Print the same lesson as one text, which the page opens as a file
+    Join {
+        #[arg(required = true, value_name = "FOLDER")]
+        folders: Vec<String>,
+    },
+    /// Write a question about the run of a scenario into a new folder named after it, for you to edit
+    Draft { file: String },
+}
+
+impl Command {
+    pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
+        match self {
+            Command::Check { folders } => check(folders, out).map(|good| if good { GOOD } else { WRONG }),
+            Command::Link { folders } => print(join(folders).map(|lesson| format!("#{}\n", link_of(&lesson))), out),
+            Command::Join { folders } => print(join(folders), out),
+            Command::Draft { file } => {
+                let run = run::read(file).map_err(|error| format!("{file}: {error}"));
+                print(run.and_then(|run| write_draft(file, &run)).map(|written| written + "\n"), out)
+            }
+        }
+    }
+}
+
+/// Checks the questions in these folders and lessons, or in those that an `index.txt` lists. True if all are good.
+fn check(paths: &[String], out: &mut impl Write) -> io::Result<bool> {
+    let mut good = true;
+    for path in paths.iter().map(Path::new).filter(|path| path.is_dir() || path.extension().is_none_or(|kind| kind != "md")) {
+        let folder = if path.ends_with(INDEX) { path.parent().unwrap_or(path) } else { path };
+        good &= match fs::read_to_string(folder.join(INDEX)) {
+            Ok(index) => check_shelf(folder, &index, out)?,
+            Err(_) => match read(path) {
+                Ok(questions) => {
+                    let mut all_good = true;
+                    for (name, texts) in &questions {
+                        all_good &= check_question(name, texts, path.is_file(), out)?.is_some();
+                    }
+                    all_good
+                }
+                Err(error) => writeln!(out, "{error}").map(|()| false)?,
+            },
+        };
+    }
+    Ok(good)
+}
+
+/// Puts the questions of folders and lessons below each other, as one lesson.
+fn join(paths: &[String]) -> Result<String, String> {
+    let mut lesson = String::new();
+    for path in paths.iter().map(Path::new) {
+        for (name, texts) in read(path)? {
+            let wrong = |wrong: QuestionError| format!("{name}: {}", if path.is_file() { wrong.in_lesson() } else { wrong });
+            Question::parse(&texts).and_then(|question| question.run()).map_err(wrong)?;
+            lesson += &texts.to_string();
+        }
+    }
+    Ok(lesson)
+}
+
+/// The texts of the question in a folder, or of all in a lesson, each with its name.
+fn read(path: &Path) -> Result<Vec<(String, Texts)>, String> {
+    let name = path.display();
+    if path.is_dir() {
+        return Ok(vec![(name.to_string(), Texts(FILES.map(|file| fs::read_to_string(path.join(file)).ok())))]);
+    }
+    let lesson = fs::read_to_string(path).map_err(|error| format!("{name}: {error}"))?;
+    let questions = Texts::of_lesson(&lesson).map_err(|wrong| format!("{name}: {wrong}"))?;
+    if questions.is_empty() {
+        return Err(format!("{name}: found no question, expected one"));
+    }
+    Ok((1..).zip(questions).map(|(number, texts)| (format!("{name}, question {number}"), texts)).collect())
+}
+
+fn check_shelf(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<bool> {
+    let index_file = folder.join(INDEX);
+    let sections = match index::parse(index) {
+        Ok(sections) => sections,
+        Err(wrong) => {
+            writeln!(out, "{}/{wrong}", folder.display())?;
+            return Ok(false);
+        }
+    };
+    let mut good = true;
+    for entry in sections.iter().flat_map(|section| &section.entries) {
+        let folder = folder.join(&entry.folder);
+        let texts = Texts(FILES.map(|file| fs::read_to_string(folder.join(file)).ok()));
+        let Some((question, run)) = check_question(&folder.display().to_string(), &texts, false, out)? else {
+            good = false;
+            continue;
+        };
+        let expected = Entry::new(&entry.folder, &question, &run);
+        if expected != *entry {
+            writeln!(out, "{}: found `{entry}`, expected `{expected}`", index_file.display())?;
+            good = false;
+        }
+    }
+    Ok(good)
+}
+
+/// Runs a question with all its values, and says how each run ends.
+fn check_question(name: &str, texts: &Texts, is_in_lesson: bool, out: &mut impl Write) -> io::Result<Option<(Question, Run)>> {
+    let checked = Question::parse(texts).and_then(|question| {
+        let run = question.run()?;
+        let option = |option: usize| question.options()[option].as_str();
+        let time = |at| clock(at - EPOCH);
+        let (asked, decided) = (time(run.asked_at), time(run.decided_at));
+        let mut lines = vec![match run.right {
+            Some(right) => format!("asks at {asked}, `{}` proves right at {decided}", option(right)),
+            None => format!("stops at {asked}, ends at {decided}"),
+        }];
+        if !question.axes().is_empty() {
+            for choice in question.choices() {
+                let square = question.square(choice)?;
+                let values = question.axes().iter().zip(choice).map(|(axis, value)| axis.values[value].as_str());
+                let right = square.option.map_or("none", option);
+                lines.push(format!("{}: `{right}`, {}", Vec::from_iter(values).join(", "), square.ending.text(Lang::En)));
+            }
+        }
+        Ok((question, run, lines.join("\n  ")))
+    });
+    match checked {
+        Ok((question, run, lines)) => writeln!(out, "{name}: {lines}").map(|()| Some((question, run))),
+        Err(wrong) if is_in_lesson => writeln!(out, "{name}: {}", wrong.in_lesson()).map(|()| None),
+        Err(wrong) => writeln!(out, "{name}/{wrong}").map(|()| None),
+    }
+}
+
+/// Writes the draft of a question about a run into a new folder, named after its file.
+fn write_draft(file: &str, run: &str) -> Result<String, String> {
+    let name = Path::new(file).file_stem().unwrap_or_default().to_string_lossy();
+    let folder = Path::new(if file == "-" || file.contains('#') { "question" } else { &name });
+    let files = draft(run).map_err(|ScenarioError { line, cause: why }| format!("{file}:{line}: {why}"))?;
+    let in_folder = |error: io::Error| format!("{}: {error}", folder.display());
+    fs::create_dir(folder).map_err(in_folder)?;
+    for (name, text) in files {
+        fs::write(folder.join(name), text).map_err(in_folder)?;
+    }
+    Ok(format!("wrote the folder {0}; edit its three files, then run `kafka-playground question check {0}`", folder.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // A learner believes the verdict. So each run, with each value of "Try it", must come to an end that its goals know, in both languages.
+    #[test]
+    fn every_question_on_the_shelf_holds() {
+        let shelf = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/questions").to_owned();
+        let mut out = Vec::new();
+        let is_good = check(&[shelf], &mut out).expect("what was checked");
+        assert!(is_good, "{}", String::from_utf8_lossy(&out));
+    }
+}

@@ -1,0 +1,171 @@
+//! `kafka-playground run`: runs scenarios and prints their answers, or compares them with those in the file.
+
+use kafka_playground::world::error::{ScenarioError};
+use crate::diff::diff;
+use crate::{DIFFERS, GOOD, WRONG};
+use kafka_playground::lab::player::Player;
+use kafka_playground::lab::runner::{self, Outcome};
+use kafka_playground::lab::{export, link};
+use kafka_playground::world::canon;
+use kafka_playground::world::script::{Script, answer_matches};
+use std::io::{self, Read, Write};
+use std::path::Path;
+
+/// Run scenarios and print them with their answers
+///
+/// Without options, prints each scenario with every answer filled in.
+#[derive(clap::Args)]
+pub(crate) struct Run {
+    /// Scenarios or links; `-` reads standard input
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<String>,
+    /// Compare the answers with those in the file, where `*` matches any text within a line; exit with 1 if any differs
+    #[arg(long)]
+    check: bool,
+    /// Print one JSON object per command: {"line":…,"command":…,"answer":[…]}, with --check also "holds"
+    #[arg(long)]
+    json: bool,
+    /// Print everything that happened, one fact per line; with --json, as {"time":…,"node":…,"fact":…,"text":…}
+    #[arg(long)]
+    facts: bool,
+    /// Print everything that happened as trace events, which https://ui.perfetto.dev opens
+    #[arg(long, conflicts_with_all = ["json", "facts"])]
+    trace: bool,
+    /// Stop a scenario that has not ended after so many steps
+    #[arg(long, default_value_t = runner::STEPS)]
+    steps: u64,
+}
+
+impl Run {
+    pub(crate) fn run(&self, out: &mut impl Write) -> io::Result<u8> {
+        let mut worst = GOOD;
+        for (index, file) in self.files.iter().enumerate() {
+            let text = match read(file) {
+                Ok(text) => text,
+                Err(error) => {
+                    out.flush()?;
+                    eprintln!("{file}: {error}");
+                    worst = WRONG;
+                    continue;
+                }
+            };
+            if self.prints_scenario() && !self.check && self.files.len() > 1 {
+                let gap = if index > 0 { "\n" } else { "" };
+                writeln!(out, "{gap}# {file}")?;
+            }
+            worst = worst.max(self.run_text(file, &text, out)?);
+        }
+        Ok(worst)
+    }
+
+    fn prints_scenario(&self) -> bool {
+        !(self.json || self.facts || self.trace)
+    }
+
+    fn run_text(&self, file: &str, text: &str, out: &mut impl Write) -> io::Result<u8> {
+        let outcome = runner::run_within(self.steps, text);
+        let script = outcome.script.clone().unwrap_or_default();
+        if self.trace {
+            if let Ok(player) = Player::open(text) {
+                out.write_all(export::trace(&player.lab).as_bytes())?;
+            }
+        } else if self.facts {
+            for entry in &outcome.facts {
+                if self.json {
+                    out.write_all(export::json_line(&outcome.world, entry).as_bytes())?;
+                } else {
+                    writeln!(out, "{}", canon::line(&outcome.world, entry))?;
+                }
+            }
+        } else if self.json {
+            print_json(&outcome, &script, self.check, out)?;
+        } else if !self.check {
+            print_scenario(text, &outcome, &script, out)?;
+        }
+        let mut code = GOOD;
+        if self.check {
+            let lines = differences(file, &outcome, &script);
+            if !lines.is_empty() {
+                code = DIFFERS;
+            }
+            if self.prints_scenario() {
+                for line in &lines {
+                    writeln!(out, "{line}")?;
+                }
+                if lines.is_empty() && outcome.stopped.is_none() {
+                    writeln!(out, "{file}: {} commands, every answer matches", outcome.answers.len())?;
+                }
+            } else {
+                lines.iter().for_each(|line| eprintln!("{line}"));
+            }
+        }
+        if let Some(ScenarioError { line, cause: why }) = &outcome.stopped {
+            // Print the output first, even if both streams go to the same terminal.
+            out.flush()?;
+            eprintln!("{file}:{line}: {why}");
+            code = WRONG;
+        }
+        Ok(code)
+    }
+}
+
+/// The scenario in a file, a link or standard input.
+pub(crate) fn read(file: &str) -> io::Result<String> {
+    if let Some((_, link)) = file.split_once('#').filter(|_| !Path::new(file).exists()) {
+        return link::read(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
+    }
+    if file != "-" {
+        return std::fs::read_to_string(file);
+    }
+    let mut text = String::new();
+    io::stdin().read_to_string(&mut text)?;
+    Ok(text)
+}
+
+pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
+    let text = read(file)?;
+    match Player::open(&text) {
+        Ok(player) => {
+            let script = Script::parse(&text).unwrap_or_default();
+            writeln!(out, "#{}", link::link(&player.lab, script.title(), "")).map(|()| GOOD)
+        }
+        Err(ScenarioError { line, cause: why }) => {
+            eprintln!("{file}:{line}: {why}");
+            Ok(WRONG)
+        }
+    }
+}
+
+/// Prints the scenario with the answers of the run, up to where it stopped.
+fn print_scenario(text: &str, outcome: &Outcome, script: &Script, out: &mut impl Write) -> io::Result<()> {
+    let Some(ScenarioError { line, .. }) = &outcome.stopped else { return out.write_all(script.print(&outcome.answers).as_bytes()) };
+    let before: String = text.split_inclusive('\n').take(line.saturating_sub(1)).collect();
+    let script = Script::parse(&before).unwrap_or_default();
+    out.write_all(script.print(&outcome.answers).as_bytes())
+}
+
+fn print_json(outcome: &Outcome, script: &Script, check: bool, out: &mut impl Write) -> io::Result<()> {
+    for (step, answer) in script.steps.iter().zip(&outcome.answers) {
+        let mut line = serde_json::json!({ "line": step.line_no, "command": step.command.to_string(), "answer": answer });
+        if check {
+            line["holds"] = answer_matches(step.expected.as_deref().unwrap_or_default(), answer).into();
+        }
+        writeln!(out, "{line}")?;
+    }
+    if let Some(ScenarioError { line, cause: why }) = &outcome.stopped {
+        writeln!(out, "{}", serde_json::json!({ "line": line, "error": why.to_string() }))?;
+    }
+    Ok(())
+}
+
+fn differences(file: &str, outcome: &Outcome, script: &Script) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (step, answer) in script.steps.iter().zip(&outcome.answers) {
+        let expected = step.expected.as_deref().unwrap_or_default();
+        if !answer_matches(expected, answer) {
+            lines.push(format!("{file}:{}: {}", step.line_no, step.command));
+            lines.extend(diff(expected, answer).into_iter().map(|line| format!("  {line}")));
+        }
+    }
+    lines
+}

@@ -1,0 +1,362 @@
+//! `kafka-playground search`: the fewest and mildest faults that lose data, looked for on all cores, or on many machines.
+
+use kafka_playground::world::error::{LineError, ScenarioError};
+use crate::{DIFFERS, GOOD, WRONG, lost, run};
+use kafka_playground::lab::player::Player;
+use kafka_playground::search::fault::{Kind, NodeSelector};
+use kafka_playground::search::odds::{FORKS, Odds, Outcome, Plan};
+use kafka_playground::search::remedy::remedies;
+use kafka_playground::search::report::{Level, Question, Report, Share};
+use kafka_playground::search::{self, SearchError};
+use kafka_playground::sim::Micros;
+use kafka_playground::text::{Lang, clock, list, span};
+use kafka_playground::world::command::Command as Line;
+use std::io::{self, Write};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Barrier, Mutex};
+use std::thread;
+
+/// How many steps of a cluster are done before a core looks whether the others have found something.
+const PORTION: usize = 10_000;
+/// Shares for each core. Some take longer than others.
+const PARTS: usize = 4;
+
+/// Find the fewest and mildest faults that lose an acknowledged record, or say what was tried
+///
+/// Tries every fault at every instant at which it can make a difference: none, one, two and so on. It ends with 1 if a record is lost.
+#[derive(clap::Args)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+pub(crate) struct Search {
+    #[command(subcommand)]
+    command: Option<Command>,
+    /// A scenario or link; `-` reads standard input. From its end on, faults strike
+    #[arg(required = true)]
+    file: Option<String>,
+    /// What must not break: nothing-lost, nothing-read-lost, stored-once, key-order, read-once, "read-within 30s" and so on, as `kafka-playground help promise` says
+    #[arg(long, default_value = "nothing-lost")]
+    promise: String,
+    /// How many faults there are at most in one run
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    faults: usize,
+    /// What fails: slow, stop, pause, cut-one-way, cut, kill, power-loss, lose-disk [default: stop,pause,cut,kill]
+    #[arg(long, value_delimiter = ',', value_parser = kind)]
+    kinds: Vec<Kind>,
+    /// Who fails, and between whom links do: brokers, controllers, clients, or names
+    #[arg(long, value_delimiter = ',', default_value = "brokers")]
+    nodes: Vec<String>,
+    /// Leave out a fault by its command, or a node by its name: "cut 1 2", broker-3
+    #[arg(long, value_name = "WHAT")]
+    without: Vec<String>,
+    /// How long each fault lasts [default: long enough for the controller to notice]
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    lasts: Option<Micros>,
+    /// What clients do when faults begin: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends two records]
+    #[arg(long, value_name = "COMMAND")]
+    meanwhile: Vec<String>,
+    /// How many random runs follow, with more faults, slower links and other traffic
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    random: usize,
+    /// Let faults strike at every step, to check what is left out otherwise
+    #[arg(long)]
+    every_step: bool,
+    /// Try a fault again in equal states, to check what is left out otherwise
+    #[arg(long)]
+    equal_states: bool,
+    /// Search only the I-th of N equal shares, from 1/N to N/N
+    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
+    shard: (u64, u64),
+    /// Print the results as JSON, for `kafka-playground search merge`
+    #[arg(long)]
+    json: bool,
+}
+
+#[derive(clap::Subcommand)]
+enum Command {
+    /// Put the results of several shares together
+    Merge {
+        /// What `kafka-playground search --shard I/N --json` printed
+        #[arg(required = true)]
+        files: Vec<String>,
+        /// Print them as JSON again
+        #[arg(long)]
+        json: bool,
+    },
+    /// Restart all brokers one by one, again and again, and count the runs that lose an acknowledged record
+    Odds {
+        /// A scenario or link whose producers go on sending (`rate`); `-` reads standard input
+        file: String,
+        /// How many runs
+        #[arg(long, value_name = "N", default_value_t = 1_000)]
+        runs: usize,
+    },
+}
+
+fn kind(name: &str) -> Result<Kind, String> {
+    let names = || Kind::ALL.map(|(name, _)| name).join(", ");
+    Kind::ALL.iter().find(|(other, _)| *other == name).map(|(_, kind)| *kind).ok_or_else(|| format!("expected one of {}", names()))
+}
+
+fn duration(text: &str) -> Result<Micros, String> {
+    match Line::parse(&format!("wait {text}")) {
+        Ok(Line::Wait { duration }) => Ok(duration),
+        _ => Err("expected a duration such as 15s".into()),
+    }
+}
+
+impl Search {
+    pub(crate) fn run(self, out: &mut impl Write) -> io::Result<u8> {
+        match self.command {
+            Some(Command::Merge { files, json }) => {
+                return merge(&files).map_or_else(refused, |report| print(&report, json, out));
+            }
+            Some(Command::Odds { file, runs }) => {
+                let scenario = run::read(&file)?;
+                return odds(&scenario, runs)
+                    .map_or_else(|wrong| refused(told(&file, wrong)), |(odds, outcomes)| print_odds(&odds, &outcomes, out));
+            }
+            None => {}
+        }
+        let file = self.file.unwrap_or_default();
+        let usual = Question::new(&run::read(&file)?);
+        let parse = |line: &String| Line::parse(line).map_err(|error| SearchError::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))));
+        let (meanwhile, promise) = match (self.meanwhile.iter().map(parse).collect(), search::promise(&format!("promise {}", self.promise))) {
+            (Ok(meanwhile), Ok(promise)) => (meanwhile, promise),
+            (Err(wrong), _) | (_, Err(wrong)) => return refused(told(&file, wrong)),
+        };
+        let question = Question {
+            promise,
+            kinds: if self.kinds.is_empty() { usual.kinds.clone() } else { self.kinds },
+            nodes: self.nodes.into_iter().map(NodeSelector::from).collect(),
+            spared: self.without,
+            lasts: self.lasts,
+            meanwhile,
+            faults: self.faults,
+            random: self.random,
+            every_step: self.every_step,
+            equal_states: self.equal_states,
+            ..usual
+        };
+        let share = Share { index: self.shard.0 - 1, of: self.shard.1 };
+        let report = match search(&question, share, false, self.json) {
+            Ok(report) => report,
+            Err(wrong) => return refused(told(&file, wrong)),
+        };
+        let code = print(&report, self.json, out)?;
+        if !self.json && report.found.is_some() {
+            out.flush()?;
+            print_remedies(&report, share, out)?;
+        }
+        Ok(code)
+    }
+}
+
+fn refused(why: String) -> io::Result<u8> {
+    eprintln!("{why}");
+    Ok(WRONG)
+}
+
+/// Says what is wrong with a question, and where.
+fn told(file: &str, wrong: SearchError) -> String {
+    match wrong {
+        SearchError::Scenario(ScenarioError { line, cause: why }) => format!("{file}:{line}: {why}"),
+        SearchError::Meanwhile(line, why) => format!("--meanwhile {line:?}: {why}"),
+        SearchError::Nodes(why) => format!("--nodes: {why}"),
+        SearchError::Promise(line, why) => format!("{line}: {why}"),
+    }
+}
+
+/// Restarts all brokers one by one in so many runs, on all cores. Also returns what can tell more about one of them.
+fn odds(scenario: &str, runs: usize) -> Result<(Odds, Vec<Outcome>), SearchError> {
+    let all = Odds::new(scenario, &Plan::RESTART, Share::ALL)?;
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let on_core = |core: usize| {
+        let share = Share { index: core as u64, of: cores as u64 };
+        let Ok(mut odds) = Odds::new(scenario, &Plan::RESTART, share) else { return Vec::new() };
+        while core + odds.outcomes().len() * cores < runs {
+            odds.advance(PORTION);
+        }
+        odds.outcomes().to_vec()
+    };
+    let on_core = &on_core;
+    let outcomes = thread::scope(|scope| {
+        let threads: Vec<_> = (0..cores).map(|core| scope.spawn(move || on_core(core))).collect();
+        threads.into_iter().flat_map(|thread| thread.join().expect("no run panics")).collect()
+    });
+    Ok((all, outcomes))
+}
+
+fn print_odds(odds: &Odds, outcomes: &[Outcome], out: &mut impl Write) -> io::Result<u8> {
+    let mut lost: Vec<(Micros, &Outcome)> = outcomes.iter().filter_map(|of| Some((of.lost_at?, of))).collect();
+    lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
+    writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
+    let Some((_, first)) = lost.first() else { return Ok(GOOD) };
+    // At most ten of the instants, the last one among them.
+    let tenth = lost.len().div_ceil(10);
+    for (count, (at, _)) in (1..).zip(&lost).filter(|(count, _)| count % tenth == 0 || *count == lost.len()) {
+        writeln!(out, "  by {}: {count}", clock(*at))?;
+    }
+    writeln!(out, "\nThe scenario that replays one of them:\n{}", first.scenario)?;
+    out.flush()?;
+    if let Some(at) = odds.decided_at(first) {
+        writeln!(out, "From {} on, nothing could save its record: {FORKS} of {FORKS} continuations lose it too.", clock(at))?;
+    }
+    Ok(DIFFERS)
+}
+
+/// Searches a share on all cores, level by level. With `first`, it ends as soon as anything is lost. Unless it is `silent`,
+/// it tells each finished level.
+fn search(question: &Question, share: Share, first: bool, silent: bool) -> Result<Report, SearchError> {
+    // This also adds to the question what it leaves open.
+    let question = search::Search::new(question.clone(), share)?.report().question.clone();
+    // Commands and worlds are not `Send`, so threads exchange JSON, as the shards on separate machines do.
+    let question = serde_json::to_string(&question).expect("a search can be written as JSON");
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let parts: Vec<Share> = share.parts((cores * PARTS) as u64).collect();
+    let (barrier, lost_at, levels) = (Barrier::new(cores), AtomicUsize::new(usize::MAX), Mutex::new(Vec::<Level>::new()));
+    let on_core = |core: usize| {
+        let question: Question = serde_json::from_str(&question).expect("the JSON written above");
+        // A world can't move to another thread, so each makes its own.
+        let own = parts.iter().skip(core).step_by(cores);
+        let mut searches: Vec<_> = own.filter_map(|part| search::Search::new(question.clone(), *part).ok()).collect();
+        for level in 0..=question.faults {
+            for search in &mut searches {
+                let is_open = || !first || lost_at.load(Ordering::Relaxed) > level;
+                while search.level().faults == level && is_open() && search.advance(PORTION) {
+                    if search.level().tally.broken > 0 || search.report().found.is_some() {
+                        lost_at.fetch_min(level, Ordering::Relaxed);
+                    }
+                }
+                if let Ok(mut levels) = levels.lock() {
+                    levels.extend(search.report().levels.get(level));
+                }
+            }
+            if barrier.wait().is_leader() && !silent {
+                say_level(&levels, level);
+            }
+            if lost_at.load(Ordering::Relaxed) <= level {
+                break;
+            }
+        }
+        searches.iter().map(|search| serde_json::to_string(search.report()).expect("a report can be written as JSON")).collect::<Vec<_>>()
+    };
+    let reports: Vec<Report> = thread::scope(|scope| {
+        let threads: Vec<_> = (0..cores).map(|core| scope.spawn(move || on_core(core))).collect();
+        let reports = threads.into_iter().flat_map(|thread| thread.join().expect("no search panics"));
+        reports.map(|report| serde_json::from_str(&report).expect("the JSON written above")).collect()
+    });
+    let merged = reports.into_iter().reduce(|mut all, part| {
+        all.merge(part).expect("parts of one search");
+        all
+    });
+    let merged = merged.expect("a share has parts");
+    Ok(Report { shares: vec![share], ..merged })
+}
+
+/// Tells a finished level while the next one is searched.
+fn say_level(levels: &Mutex<Vec<Level>>, faults: usize) {
+    let Ok(levels) = levels.lock() else { return };
+    let of = levels.iter().filter(|level| level.faults == faults);
+    let (tried, lost) = of.fold((0, 0), |(tried, lost), level| (tried + level.tally.tried(), lost + level.tally.broken));
+    if faults > 0 {
+        eprintln!("{}", level_line(faults, tried, lost));
+    }
+}
+
+fn faults(count: usize) -> String {
+    match count {
+        0 => "no fault".into(),
+        1 => "1 fault".into(),
+        count => format!("{count} faults"),
+    }
+}
+
+fn level_line(count: usize, tried: u64, broken: u64) -> String {
+    let what = if broken == 0 { "all keep the promise".into() } else { format!("{broken} break the promise") };
+    format!("{}: {tried} {}, {what}", faults(count), if tried == 1 { "case" } else { "cases" })
+}
+
+fn merge(files: &[String]) -> Result<Report, String> {
+    let mut all: Option<Report> = None;
+    for file in files {
+        let wrong = |error: &dyn std::fmt::Display| format!("{file}: {error}");
+        let text = std::fs::read_to_string(file).map_err(|error| wrong(&error))?;
+        // The logs of all pods in one file are several results.
+        for report in serde_json::Deserializer::from_str(&text).into_iter::<Report>() {
+            let report = report.map_err(|error| wrong(&error))?;
+            match &mut all {
+                Some(all) => all.merge(report).map_err(|error| wrong(&error))?,
+                None => all = Some(report),
+            }
+        }
+    }
+    all.ok_or_else(|| "found no results".into())
+}
+
+/// Says what was tried and found, and no more than that.
+fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
+    let code = if report.found.is_some() { DIFFERS } else { GOOD };
+    if json {
+        return writeln!(out, "{}", serde_json::to_string(report)?).map(|()| code);
+    }
+    let question = &report.question;
+    match &report.found {
+        Some(found) => {
+            writeln!(out, "`{}` is broken by {}:", question.promise, faults(found.steps.len()))?;
+            for step in &found.steps {
+                writeln!(out, "  {}  {}", clock(step.at), step.line)?;
+            }
+        }
+        None if question.promise == Question::new("").promise => writeln!(out, "No loss found.")?,
+        None => writeln!(out, "Nothing found that breaks `{}`.", question.promise)?,
+    }
+    writeln!(out, "\nTried, each for {}: {}", span(Lang::En, question.lasts.unwrap_or_default()), report.faults.join(", "))?;
+    writeln!(out, "Meanwhile: {}", list(&question.meanwhile))?;
+    for level in &report.levels {
+        let unfinished = if level.is_done { "" } else { " so far" };
+        writeln!(out, "  {}{unfinished}", level_line(level.faults, level.tally.tried(), level.tally.broken))?;
+    }
+    if report.random.run > 0 {
+        writeln!(out, "  {} random runs, {} break the promise", report.random.run, report.random.broken)?;
+    }
+    if !report.is_whole() {
+        let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
+        writeln!(out, "These are only the shares {}.", shares.join(", "))?;
+    }
+    let left_out = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| name.to_string());
+    let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
+    left_out.extend(report.other_roles.iter().map(|role| format!("faults of {}", role.name())));
+    left_out.extend(report.other_topics.iter().map(|topic| format!("writes to {topic}")));
+    left_out.extend(["more faults", "other traffic"].map(String::from));
+    writeln!(out, "Not tried: {}", left_out.join(", "))?;
+    if let Some(found) = &report.found {
+        writeln!(out)?;
+        if let Ok(player) = Player::open(&found.scenario) {
+            lost::tell(&player.lab, out)?;
+        }
+        writeln!(out, "\nThe scenario that replays it:\n{}", found.scenario)?;
+    }
+    Ok(code)
+}
+
+/// Repeats the search with one setting changed, for each that people would change.
+fn print_remedies(report: &Report, share: Share, out: &mut impl Write) -> io::Result<()> {
+    let level = report.levels.last().map_or(0, |level| level.faults);
+    writeln!(out, "What would have saved it?")?;
+    for remedy in remedies(&report.question.scenario) {
+        let question = Question { scenario: remedy.scenario, faults: level, random: 0, ..report.question.clone() };
+        let Ok(again) = search(&question, share, true, true) else { continue };
+        let tried = again.levels.last().map_or(0, |level| level.tally.tried());
+        match again.levels.iter().any(|level| level.tally.broken > 0) {
+            true => writeln!(out, "  {}: still broken", remedy.setting)?,
+            false => writeln!(out, "  {}: kept in {tried} cases with {}", remedy.setting, faults(level))?,
+        }
+        out.flush()?;
+    }
+    Ok(())
+}
+
+/// Reads `I/N`.
+pub(crate) fn shard(text: &str) -> Result<(u64, u64), String> {
+    let parts = text.split_once('/').and_then(|(share, shares)| Some((share.parse().ok()?, shares.parse().ok()?)));
+    parts.filter(|(share, shares)| (1..=*shares).contains(share)).ok_or_else(|| "expected I/N, from 1/N to N/N".into())
+}

@@ -1,0 +1,102 @@
+//! What clients ask first: which requests a broker knows, and who leads what.
+
+use crate::serve::plan::{Context, Plan, uuid};
+use kafka_playground::kafka::errors::ErrorCode;
+use kafka_playground::kafka::protocol::{Inquiry, MetadataResponse, Request, Response, TopicMetadata};
+use kafka_playground::kafka::record::{Topic, is_internal};
+use kafka_wire::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
+use kafka_wire::metadata_response::{MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic};
+use kafka_wire::{self as wire, ApiKey};
+
+/// Kafka's ids of clusters are 16 bytes in base64.
+pub(super) const CLUSTER_ID: &str = "kafka-playground-AAAAA";
+
+/// The features that change what clients do, each with the level that a new cluster of 4.4 has. Level 2 of the first begins transactions
+/// without a request (KIP-890).
+const FEATURES: [(&str, i16); 3] = [("transaction.version", 2), ("group.version", 1), ("share.version", 1)];
+
+pub(super) fn api_versions() -> Plan {
+    Plan::inquire(Inquiry::ApiVersions, |at| {
+        let is_known = ApiKey::ApiVersions.versions().contains(&at.version);
+        let versions = |api: &ApiKey| {
+            let versions = api.versions();
+            // Without the oldest versions librdkafka doesn't compress, so brokers list them although they refuse them (KAFKA-18659).
+            let min_version = if *api == ApiKey::Produce { 0 } else { *versions.start() };
+            ApiVersion { api_key: *api as i16, min_version, max_version: *versions.end() }
+        };
+        let supported = |(name, level): (&str, i16)| SupportedFeatureKey { name: name.into(), min_version: 0, max_version: level };
+        let finalized =
+            |(name, level): (&str, i16)| FinalizedFeatureKey { name: name.into(), max_version_level: level, min_version_level: level };
+        wire::ApiVersionsResponse {
+            error_code: if is_known { ErrorCode::None } else { ErrorCode::UnsupportedVersion }.code(),
+            api_keys: ApiKey::ALL.iter().map(versions).collect(),
+            supported_features: FEATURES.map(supported).into(),
+            finalized_features_epoch: at.image().end_offset,
+            finalized_features: FEATURES.map(finalized).into(),
+            ..Default::default()
+        }
+    })
+}
+
+pub(super) fn metadata(request: wire::MetadataRequest, at: &Context) -> Plan {
+    let mut unknown = Vec::new();
+    let topics: Vec<Topic> = match request.topics {
+        // In the oldest version an empty list stands for all topics.
+        Some(topics) if at.version > 0 || !topics.is_empty() => {
+            let named = topics.into_iter().filter_map(|topic| {
+                let found = at.topic(topic.name.as_deref().unwrap_or_default(), topic.topic_id);
+                if found.is_none() {
+                    let error_code = ErrorCode::UnknownTopicId.code();
+                    unknown.push(MetadataResponseTopic { error_code, topic_id: topic.topic_id, ..Default::default() });
+                }
+                found
+            });
+            named.collect()
+        }
+        _ => at.image().topics.keys().cloned().collect(),
+    };
+    let request = Request::Metadata { topics, allow_auto_topic_creation: request.allow_auto_topic_creation };
+    Plan::ask(request, move |response, at| {
+        let Response::Metadata(response) = response else { return wire::MetadataResponse::default() };
+        let controller_id = controller_id(&response);
+        let MetadataResponse { brokers, topics, .. } = *response;
+        let live: Vec<i32> = brokers.iter().map(|broker| broker.id).collect();
+        let broker = |id: i32, rack: Option<&str>| {
+            let (host, port) = at.endpoint(id);
+            MetadataResponseBroker { node_id: id, host, port, rack: rack.map(Into::into) }
+        };
+        wire::MetadataResponse {
+            brokers: brokers.iter().map(|info| broker(info.id, info.rack.as_deref())).collect(),
+            cluster_id: Some(CLUSTER_ID.into()),
+            controller_id,
+            topics: topics.iter().map(|topic| topic_metadata(topic, &live)).chain(unknown).collect(),
+            ..Default::default()
+        }
+    })
+}
+
+/// In KRaft any broker takes the requests for the controller.
+pub(super) fn controller_id(response: &MetadataResponse) -> i32 {
+    let mut live = response.brokers.iter().map(|broker| broker.id);
+    if response.controller >= 0 { response.controller } else { live.next().unwrap_or(-1) }
+}
+
+fn topic_metadata(topic: &TopicMetadata, live: &[i32]) -> MetadataResponseTopic {
+    let partitions = topic.partitions.iter().map(|partition| MetadataResponsePartition {
+        error_code: partition.error.code(),
+        partition_index: partition.partition,
+        leader_id: partition.leader,
+        leader_epoch: partition.leader_epoch,
+        replica_nodes: partition.replicas.clone(),
+        isr_nodes: partition.isr.clone(),
+        offline_replicas: partition.replicas.iter().copied().filter(|id| !live.contains(id)).collect(),
+    });
+    MetadataResponseTopic {
+        error_code: topic.error.code(),
+        name: Some((&*topic.topic).into()),
+        topic_id: uuid(topic.topic_id),
+        is_internal: is_internal(&topic.topic),
+        partitions: partitions.collect(),
+        ..Default::default()
+    }
+}

@@ -1,0 +1,76 @@
+//! What each API of Kafka's protocol asks of the cluster, and how its responses are put into Kafka's messages.
+
+mod cluster;
+mod configs;
+mod fetch;
+mod groups;
+mod metadata;
+mod produce;
+mod security;
+mod share;
+mod topics;
+mod transactions;
+
+use super::plan::{Context, Plan};
+use kafka_wire::Request;
+
+/// Decides how to answer a request.
+pub(super) fn plan(request: Request, at: &Context) -> Plan {
+    match request {
+        Request::ApiVersions(_) => metadata::api_versions(),
+        Request::Metadata(request) => metadata::metadata(request, at),
+        Request::Produce(request) => produce::produce(request, at),
+        Request::Fetch(request) => fetch::fetch(request, at),
+        Request::ListOffsets(request) => fetch::list_offsets(request, at),
+        Request::OffsetForLeaderEpoch(request) => fetch::offset_for_leader_epoch(request),
+        Request::FindCoordinator(request) => groups::find_coordinator(request, at),
+        Request::CreateTopics(request) => topics::create_topics(request),
+        Request::DeleteTopics(request) => topics::delete_topics(request, at),
+        Request::CreatePartitions(request) => topics::create_partitions(request),
+        Request::DeleteRecords(request) => topics::delete_records(request),
+        Request::DescribeTopicPartitions(request) => topics::describe_topic_partitions(request),
+        Request::DescribeConfigs(request) => configs::describe_configs(request),
+        Request::IncrementalAlterConfigs(request) => configs::incremental_alter_configs(request, at),
+        Request::AlterConfigs(request) => configs::alter_configs(request, at),
+        Request::ListConfigResources(request) => configs::list_config_resources(request),
+        Request::DescribeAcls(_) => security::describe_acls(),
+        Request::CreateAcls(request) => security::create_acls(request),
+        Request::DeleteAcls(request) => security::delete_acls(request),
+        Request::DescribeClientQuotas(_) => security::describe_client_quotas(),
+        Request::DescribeUserScramCredentials(request) => security::describe_user_scram_credentials(request),
+        Request::DescribeCluster(request) => cluster::describe_cluster(request),
+        Request::DescribeQuorum(request) => cluster::describe_quorum(request),
+        Request::DescribeLogDirs(request) => cluster::describe_log_dirs(request),
+        Request::ElectLeaders(request) => cluster::elect_leaders(request, at),
+        Request::AlterPartitionReassignments(request) => cluster::alter_partition_reassignments(request, at),
+        Request::ListPartitionReassignments(request) => cluster::list_partition_reassignments(request),
+        Request::UnregisterBroker(request) => cluster::unregister_broker(request),
+        Request::JoinGroup(request) => groups::join_group(request, at),
+        Request::SyncGroup(request) => groups::sync_group(request),
+        Request::Heartbeat(request) => groups::heartbeat(request),
+        Request::LeaveGroup(request) => groups::leave_group(request, at),
+        Request::OffsetCommit(request) => groups::offset_commit(request, at),
+        Request::OffsetFetch(request) => groups::offset_fetch(request, at),
+        Request::OffsetDelete(request) => groups::offset_delete(request),
+        Request::DeleteGroups(request) => groups::delete_groups(request, at),
+        Request::ListGroups(request) => groups::list_groups(request),
+        Request::DescribeGroups(request) => groups::describe_groups(request),
+        Request::ConsumerGroupHeartbeat(request) => groups::consumer_group_heartbeat(request, at),
+        Request::ConsumerGroupDescribe(request) => groups::consumer_group_describe(request),
+        Request::InitProducerId(request) => transactions::init_producer_id(request),
+        Request::AddPartitionsToTxn(request) => transactions::add_partitions(request, at),
+        Request::AddOffsetsToTxn(request) => transactions::add_offsets(request, at),
+        Request::EndTxn(request) => transactions::end(request, at),
+        Request::TxnOffsetCommit(request) => transactions::offset_commit(request, at),
+        Request::DescribeTransactions(request) => transactions::describe_transactions(request),
+        Request::ListTransactions(request) => transactions::list_transactions(request),
+        Request::DescribeProducers(request) => transactions::describe_producers(request),
+        Request::ShareGroupHeartbeat(request) => share::heartbeat(request, at),
+        Request::ShareFetch(request) => share::share_fetch(request, at),
+        Request::ShareAcknowledge(request) => share::share_acknowledge(request, at),
+        Request::ShareGroupDescribe(request) => share::describe(request),
+        Request::DescribeShareGroupOffsets(request) => share::describe_offsets(request),
+        Request::AlterShareGroupOffsets(request) => share::alter_offsets(request),
+        Request::DeleteShareGroupOffsets(request) => share::delete_offsets(request),
+    }
+}

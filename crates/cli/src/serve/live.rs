@@ -1,0 +1,437 @@
+//! The cluster in real time: the only thread that has the world. Clients, the page and the person at the keyboard send it inputs.
+
+use kafka_playground::world::error::{LineError};
+use super::api;
+use super::connection::{Answer, Opened, Place};
+use super::plan::{self, Context, Plan};
+use super::ports::Ports;
+use super::recording::{Bookmark, Recording, Start, Unread};
+use super::test::Test;
+use kafka_playground::kafka::fact::Fact;
+use kafka_playground::kafka::protocol::{self, Response};
+use kafka_playground::kafka::record::is_internal;
+use kafka_playground::lab::player::{Player, Typed};
+use kafka_playground::sim::{Micros, SECOND};
+use kafka_playground::text::{Lang, help};
+use kafka_playground::world::apply::{CommandId, Refusal};
+use kafka_playground::world::command::{Command, Library, Outside, When};
+use kafka_playground::world::store::pack;
+use kafka_playground::world::{Reply, World};
+use kafka_wire::{Request, RequestHeader};
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{self, Write};
+use std::process::ExitStatus;
+use std::rc::Rc;
+use std::sync::mpsc::{Receiver, Sender};
+use std::time::{Duration, Instant, SystemTime};
+use std::{iter, mem, thread};
+use tokio::sync::oneshot;
+
+/// Inputs wait at most so long for steps that are due, and steps for so many inputs.
+const STRETCH: Duration = Duration::from_millis(20);
+const INPUTS: usize = 1_000;
+/// Whoever waits longer than this for the simulation hears of it, once in every [`QUIET`].
+const LONGEST_WAIT: Duration = Duration::from_millis(250);
+const QUIET: Duration = Duration::from_secs(10);
+/// A clock that is set back makes the cluster wait no longer than this.
+const LONGEST_PAUSE: Micros = SECOND;
+
+pub(super) enum Input {
+    /// A client is there: its first request follows.
+    Open(Opened),
+    Request {
+        connection: u64,
+        header: RequestHeader,
+        request: Box<Request>,
+        place: Place,
+        since: Instant,
+    },
+    Close(u64),
+    /// Somebody has typed this.
+    Line(String),
+    /// The page gives a command, or a program does.
+    Command {
+        line: String,
+        answer: oneshot::Sender<Result<Vec<String>, String>>,
+    },
+    /// Somebody who follows the run asks what he has not read.
+    Look {
+        bookmark: Option<Bookmark>,
+        with_state: bool,
+        answer: oneshot::Sender<News>,
+    },
+    /// A world has become text.
+    Stored {
+        start: Start,
+        world: String,
+    },
+    /// The command that tests something with this cluster has ended.
+    Tested(Option<ExitStatus>),
+    End,
+}
+
+pub(super) struct News {
+    pub(super) unread: Unread,
+    /// The instant up to which this tells everything.
+    pub(super) reached: When,
+    /// The hash of the state at that instant.
+    pub(super) state: Option<u64>,
+    /// Where clients find each broker.
+    pub(super) brokers: String,
+    /// What was before that is forgotten.
+    pub(super) begins_at: Micros,
+}
+
+/// Who has given a command and hears the answer.
+enum Asker {
+    Keyboard,
+    Web(oneshot::Sender<Result<Vec<String>, String>>),
+}
+
+/// An open connection, and its requests in the order in which they will be answered.
+struct Connection {
+    opened: Opened,
+    waiting: VecDeque<Waiting>,
+}
+
+struct Waiting {
+    header: RequestHeader,
+    place: Place,
+    /// The requests sent to the simulated broker. The answer needs one response for each.
+    requests: Vec<Rc<protocol::Request>>,
+    responses: Vec<Response>,
+    answer: plan::Answer,
+}
+
+/// What the summary at the end tells.
+#[derive(Default)]
+struct Count {
+    connections: u64,
+    requests: u64,
+    records: i64,
+    longest_wait: Duration,
+}
+
+pub(super) struct Live {
+    pub(super) world: World,
+    /// How far the clock of this machine is ahead of the world's, which began in another year.
+    ahead: Micros,
+    pub(super) ports: Ports,
+    connections: BTreeMap<u64, Connection>,
+    /// Lines that somebody has typed, but whose time has not come, and the `wait` that they wait for.
+    lines: VecDeque<String>,
+    wait: Option<CommandId>,
+    /// The commands without an answer yet.
+    commands: Vec<(CommandId, Asker)>,
+    /// Answers for the person at the keyboard.
+    said: Vec<String>,
+    pub(super) recording: Recording,
+    pub(super) test: Option<Test>,
+    inputs: Sender<Input>,
+    warned: Option<Instant>,
+    count: Count,
+}
+
+impl Live {
+    /// Goes on where a scenario ended.
+    pub(super) fn new(world: World, ports: Ports, recording: Recording, inputs: Sender<Input>) -> Live {
+        Live {
+            ahead: wall_clock() - world.now,
+            world,
+            ports,
+            connections: BTreeMap::new(),
+            lines: VecDeque::new(),
+            wait: None,
+            commands: Vec::new(),
+            said: Vec::new(),
+            recording,
+            test: None,
+            inputs,
+            warned: None,
+            count: Count::default(),
+        }
+    }
+
+    /// What somebody should know who uses the cluster by hand.
+    pub(super) fn greet(&self, out: &mut impl Write) -> io::Result<()> {
+        let kept = self.world.brokers.values().next().map_or(-1, |broker| broker.settings.server.long("log.retention.bytes"));
+        let kept = if kept < 0 { "all records".to_owned() } else { format!("the last {} MB of each partition", kept >> 20) };
+        if self.world.brokers.len() > 1 {
+            writeln!(out, "Clients that start while a broker is down need the other addresses too: {}", self.ports.all())?;
+        }
+        writeln!(out, "The cluster keeps {kept} in memory. Type commands such as `kill 2`; Ctrl-C ends it.")?;
+        out.flush()
+    }
+
+    /// Serves clients until somebody ends it, or the test is over.
+    pub(super) fn run(&mut self, inputs: &Receiver<Input>, out: &mut impl Write) -> io::Result<()> {
+        loop {
+            let idle = self.advance(out)?;
+            if self.is_tested() {
+                return Ok(());
+            }
+            let Ok(first) = inputs.recv_timeout(idle) else { continue };
+            self.advance(out)?;
+            for input in iter::once(first).chain(inputs.try_iter().take(INPUTS)) {
+                match input {
+                    Input::Open(opened) => self.open(opened),
+                    Input::Request { connection, header, request, place, since } => {
+                        self.note_wait(since.elapsed());
+                        self.ask(connection, header, *request, place);
+                    }
+                    Input::Close(connection) => {
+                        if self.connections.remove(&connection).is_some() {
+                            self.give(Outside::Close { connection });
+                        }
+                    }
+                    Input::Line(line) => self.lines.push_back(line),
+                    Input::Command { line, answer } => self.command(&line, Asker::Web(answer)),
+                    Input::Look { bookmark, with_state, answer } => {
+                        let state = with_state.then(|| self.world.state_hash());
+                        // Who has left meanwhile needs no news.
+                        let (unread, reached) = (self.recording.since(bookmark), self.world.when());
+                        let (brokers, begins_at) = (self.ports.by_broker(), self.recording.begins_at);
+                        _ = answer.send(News { unread, reached, state, brokers, begins_at });
+                    }
+                    Input::Stored { start, world } => self.recording.store(start, &world),
+                    Input::Tested(status) => {
+                        let now = self.world.now;
+                        self.test.iter_mut().for_each(|test| test.end(status, now));
+                    }
+                    Input::End => return Ok(()),
+                }
+            }
+        }
+    }
+
+    /// Does the steps that are due, but not for long. Returns how much time there is until the next one.
+    fn advance(&mut self, out: &mut impl Write) -> io::Result<Duration> {
+        let begun = Instant::now();
+        while self.world.next_at().is_some_and(|next| next <= self.now()) && begun.elapsed() < STRETCH {
+            self.world.step();
+            self.answer();
+        }
+        let now = self.now();
+        match self.world.next_at().map_or(0, |next| now - next) {
+            late if late > 2 * SECOND => self.warn(&format!("The cluster is {} s behind the clock, and catches up.", late / SECOND)),
+            late if late <= 0 => self.world.idle_to(now),
+            _ => {}
+        }
+        let facts = self.world.drain_facts();
+        if !facts.is_empty()
+            && let Err(error) = self.ports.follow(&self.world)
+        {
+            eprintln!("{error}");
+        }
+        if let Some(test) = &mut self.test {
+            test.hear(&self.world, &facts);
+        }
+        for fact in facts {
+            if let Fact::Appended { partition, base_offset, last_offset, .. } = fact.fact
+                && !is_internal(&partition.topic)
+            {
+                self.count.records += last_offset - base_offset + 1;
+            }
+        }
+        self.obey(out)?;
+        self.store();
+        Ok(Duration::from_micros(self.world.next_at().map_or(SECOND, |next| next - now).max(0) as u64))
+    }
+
+    /// Whether there is a test, and nothing that could change its result.
+    fn is_tested(&mut self) -> bool {
+        let Some((test, deadline)) = self.test.as_mut().and_then(|test| test.deadline().map(|at| (test, at))) else { return false };
+        // Once all programs are gone, nobody needs the clock: the rest takes no time.
+        while self.connections.is_empty() && !test.is_settled() && self.world.now < deadline {
+            match self.world.next_at().filter(|next| *next <= deadline) {
+                Some(_) => _ = self.world.step(),
+                None => self.world.idle_to(deadline),
+            }
+            let facts = self.world.drain_facts();
+            test.hear(&self.world, &facts);
+        }
+        self.world.now >= deadline || (self.connections.is_empty() && test.is_settled())
+    }
+
+    /// What the cluster's clock should show. A machine that has slept makes it catch up; one whose clock was set back doesn't make it wait.
+    fn now(&mut self) -> Micros {
+        self.ahead = self.ahead.min(wall_clock() - self.world.now + LONGEST_PAUSE);
+        wall_clock() - self.ahead
+    }
+
+    // ---- clients
+
+    fn open(&mut self, opened: Opened) {
+        self.count.connections += 1;
+        let (connection, client, broker) = (opened.number, opened.client.as_str().into(), opened.broker);
+        let library =
+            opened.library.as_ref().map(|[name, version]| Library { name: name.as_str().into(), version: version.as_str().into() });
+        self.connections.insert(connection, Connection { opened, waiting: VecDeque::new() });
+        self.give(Outside::Connect { connection, client, broker, library });
+    }
+
+    fn ask(&mut self, connection: u64, header: RequestHeader, request: Request, place: Place) {
+        self.count.requests += 1;
+        let Some(open) = self.connections.get_mut(&connection) else { return };
+        let Plan { requests, answer } = api::plan(request, &open.context(&self.world, &self.ports, &header));
+        let requests: Vec<_> = requests.into_iter().map(Rc::new).collect();
+        if let Some(answer) = answer {
+            open.waiting.push_back(Waiting { header, place, requests: requests.clone(), responses: Vec::new(), answer });
+        }
+        // Responses come in the order of the requests, so nobody has to tell calls apart by their numbers.
+        for (call, request) in (0..).zip(requests) {
+            self.give(Outside::Request { connection, call, request });
+        }
+    }
+
+    /// Tells the cluster what a client has done.
+    fn give(&mut self, input: Outside) {
+        // Nothing that comes from outside is refused.
+        _ = self.apply(&Command::Outside(input));
+    }
+
+    /// Passes on what the cluster has just told its clients.
+    fn answer(&mut self) {
+        let mut mismatched = Vec::new();
+        for reply in self.world.take_replies() {
+            let (connection, response) = match reply {
+                Reply::Response { connection, response, .. } => (connection, response),
+                Reply::Closed { connection } => {
+                    self.connections.remove(&connection);
+                    continue;
+                }
+            };
+            let Some(open) = self.connections.get_mut(&connection) else { continue };
+            let Some(mut first) = open.waiting.pop_front() else { continue };
+            if !first.requests.get(first.responses.len()).is_some_and(|request| response.answers(request)) {
+                // The client would read a response of another shape as an empty success.
+                eprintln!("Closing the connection of {}: the response does not fit its {:?} request.", open.opened.client, first.header.api);
+                self.connections.remove(&connection);
+                mismatched.push(connection);
+                continue;
+            }
+            first.responses.push(response);
+            if first.responses.len() < first.requests.len() {
+                open.waiting.push_front(first);
+                continue;
+            }
+            let Waiting { header, place, responses, answer, .. } = first;
+            let response = answer(responses, &open.context(&self.world, &self.ports, &header));
+            // Only ApiVersions is answered in a version that isn't supported: in the oldest one (KIP-511).
+            let version = if header.api.versions().contains(&header.version) { header.version } else { 0 };
+            // The client may have closed the connection meanwhile.
+            _ = open.opened.answers.send(Answer { response, version, correlation_id: header.correlation_id, place });
+        }
+        for connection in mismatched {
+            self.give(Outside::Close { connection });
+        }
+    }
+
+    // ---- commands
+
+    /// Hands out the answers that are there, and does what was typed. Each line takes effect at once, unless the one before says `wait`.
+    fn obey(&mut self, out: &mut impl Write) -> io::Result<()> {
+        for (id, asker) in mem::take(&mut self.commands) {
+            match self.world.take_answer(id) {
+                Some(answer) => self.tell(asker, Ok(answer)),
+                None => self.commands.push((id, asker)),
+            }
+        }
+        while self.wait.is_none_or(|wait| self.commands.iter().all(|(id, _)| *id != wait))
+            && let Some(line) = self.lines.pop_front()
+        {
+            self.command(&line, Asker::Keyboard);
+        }
+        if self.said.is_empty() {
+            return Ok(());
+        }
+        writeln!(out, "{}", mem::take(&mut self.said).join("\n"))?;
+        out.flush()
+    }
+
+    /// Does what a line says.
+    fn command(&mut self, line: &str, asker: Asker) {
+        if let Some(help) = help(Lang::En, line) {
+            return self.tell(asker, Ok(help));
+        }
+        let command = match Player::read(line) {
+            Ok(Typed::Nothing) => return self.tell(asker, Ok(Vec::new())),
+            Ok(Typed::Command(command)) => Ok(command),
+            Ok(Typed::Scene(_)) => Err(LineError::Refused(Refusal::ClusterFirst)),
+            Err(error) => Err(error),
+        };
+        match command.and_then(|command| Ok((self.apply(&command)?, command))) {
+            Ok((id, command)) => {
+                if matches!((&asker, command), (Asker::Keyboard, Command::Wait { .. } | Command::WaitOn(_))) {
+                    self.wait = Some(id);
+                }
+                self.commands.push((id, asker));
+            }
+            Err(error) => self.tell(asker, Err(error.to_string())),
+        }
+    }
+
+    fn tell(&mut self, asker: Asker, answer: Result<Vec<String>, String>) {
+        match asker {
+            Asker::Keyboard => self.said.extend(answer.unwrap_or_else(|error| vec![error])),
+            // Perhaps nobody waits for it any more.
+            Asker::Web(waiting) => _ = waiting.send(answer),
+        }
+    }
+
+    fn apply(&mut self, command: &Command) -> Result<CommandId, LineError> {
+        let line = format!("{} {}", self.world.when(), self.world.recorded(command));
+        let id = self.world.apply(command).map_err(LineError::Refused)?;
+        self.recording.add(&line);
+        self.answer();
+        if let (Some(test), Command::Promise(promise)) = (&mut self.test, command) {
+            test.promise(promise);
+        }
+        Ok(id)
+    }
+
+    /// Stores the world now and then, so that the recording can begin there later.
+    fn store(&mut self) {
+        if let Some(start) = self.recording.start_for_world(self.world.now) {
+            let (world, inputs) = (self.world.store(), self.inputs.clone());
+            // This takes longer, and nobody has to wait for it.
+            thread::spawn(move || inputs.send(Input::Stored { start, world: pack(&world) }));
+        }
+    }
+
+    /// Says when requests wait for the simulation. The clock alone wouldn't show that: clients that wait send less.
+    fn note_wait(&mut self, wait: Duration) {
+        self.count.longest_wait = self.count.longest_wait.max(wait);
+        if wait > LONGEST_WAIT {
+            self.warn(&format!("Requests wait for {} ms, because the simulation can't keep up with its clients.", wait.as_millis()));
+        }
+    }
+
+    fn warn(&mut self, what: &str) {
+        if self.warned.is_none_or(|at| at.elapsed() > QUIET) {
+            self.warned = Some(Instant::now());
+            eprintln!("{what}");
+        }
+    }
+
+    /// Says what there was to do.
+    pub(super) fn sum_up(&self, out: &mut impl Write) -> io::Result<()> {
+        let Count { connections, requests, records, longest_wait } = &self.count;
+        let (lost, wait) = (self.world.ledger.lost().count(), longest_wait.as_millis());
+        writeln!(out, "{connections} connections and {requests} requests, none of which waited for more than {wait} ms.")?;
+        writeln!(out, "{records} records written. {lost} that were acknowledged are lost.")
+    }
+}
+
+/// Microseconds since 1970.
+pub(super) fn wall_clock() -> Micros {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as Micros
+}
+
+impl Connection {
+    fn context<'a>(&self, world: &'a World, ports: &'a Ports, header: &'a RequestHeader) -> Context<'a> {
+        let Opened { broker, host, .. } = self.opened;
+        let client_id = header.client_id.as_deref().unwrap_or_default();
+        Context { world, ports, broker, host, client_id, version: header.version }
+    }
+}

@@ -1,0 +1,89 @@
+//! The scripts in `deploy/` search every share, and the results merge into the whole search.
+//!
+//! Why: nobody should find a mistake in them on twenty rented machines.
+#![allow(clippy::unwrap_used)]
+
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{env, fs};
+
+const SHARES: usize = 3;
+const SCENARIO: &str = "\
+cluster brokers=2 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500
+topic t replicas=1,2
+producer p acks=1
+produce p t value=x
+wait 1s
+";
+
+fn deploy() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy")
+}
+
+/// An empty folder with the scenario.
+fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(folder.join("scenario.txt"), SCENARIO).unwrap();
+    folder
+}
+
+/// A shell command that finds `kafka-playground`, as in the image or on the machine of a cluster.
+fn shell(folder: &Path, arguments: &[&str], variables: &[(&str, String)]) -> Command {
+    let program = Path::new(env!("CARGO_BIN_EXE_kafka-playground")).parent().unwrap().to_owned();
+    let path = env::join_paths([program].into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap()))).unwrap();
+    let mut shell = Command::new("sh");
+    shell.current_dir(folder).args(arguments).env("PATH", path).env("SCENARIO", "scenario.txt").envs(variables.iter().cloned());
+    shell.stdout(Stdio::piped());
+    shell
+}
+
+/// Runs all tasks at once, and returns what they print.
+fn run(tasks: impl Iterator<Item = Command>) -> String {
+    let running: Vec<_> = tasks.map(|mut task| task.spawn().unwrap()).collect();
+    let done = running.into_iter().map(|task| task.wait_with_output().unwrap());
+    done.map(|task| {
+        assert!(task.status.success(), "{}", task.status);
+        String::from_utf8(task.stdout).unwrap()
+    })
+    .collect()
+}
+
+/// How many cases of each level there are and were tried, and what was found.
+fn result(report: &str) -> (Vec<[u64; 2]>, Value) {
+    let report: Value = serde_json::from_str(report).unwrap();
+    let count = |level: &Value| {
+        assert_eq!(level["is_done"], true);
+        let tried = ["run", "same"].iter().filter_map(|kind| level["tally"][kind].as_u64()).sum();
+        [level["cases"].as_u64().unwrap(), tried]
+    };
+    (report["levels"].as_array().unwrap().iter().map(count).collect(), report["found"]["kinds"].clone())
+}
+
+fn merges(folder: &Path, files: &str) {
+    let merge = |command: &str| run([shell(folder, &["-c", &format!("{command} --json || [ $? = 1 ]")], &[])].into_iter());
+    let (levels, found) = result(&merge(&format!("kafka-playground search merge {files}")));
+    assert_eq!((levels, found), result(&merge("kafka-playground search scenario.txt --faults 2")));
+}
+
+#[test]
+fn a_slurm_array_searches_everything() {
+    let folder = folder("slurm");
+    let script = deploy().join("slurm.sh");
+    let number = |task: usize| [("SLURM_ARRAY_TASK_ID", (task + 1).to_string()), ("SLURM_ARRAY_TASK_COUNT", SHARES.to_string())];
+    run((0..SHARES).map(|task| shell(&folder, &[script.to_str().unwrap()], &number(task))));
+    merges(&folder, "search-*.json");
+}
+
+#[test]
+fn a_kubernetes_job_searches_everything() {
+    let folder = folder("kubernetes");
+    let manifest = fs::read_to_string(deploy().join("kubernetes.yaml")).unwrap();
+    let command = manifest.lines().find_map(|line| line.trim().strip_prefix("- ").filter(|item| item.starts_with("kafka-playground "))).unwrap();
+    let index = |task: usize| [("JOB_COMPLETION_INDEX", task.to_string()), ("SHARES", SHARES.to_string())];
+    let logs = run((0..SHARES).map(|task| shell(&folder, &["-c", command], &index(task))));
+    fs::write(folder.join("results.json"), logs).unwrap();
+    merges(&folder, "results.json");
+}

@@ -1,0 +1,67 @@
+//! `kafka-playground search` on several machines: their results put together are those of one.
+
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const SCENARIO: &str = "\
+cluster brokers=2 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500
+topic t replicas=1,2
+producer p acks=1 linger.ms=0
+produce p t value=x
+wait 2s
+";
+
+fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).expect("a folder");
+    std::fs::write(folder.join("scenario.txt"), SCENARIO).expect("a scenario");
+    folder
+}
+
+/// Runs a command in a folder, with `kafka-playground` in the path, and returns its exit code and what it printed.
+fn run(folder: &Path, command: &mut Command) -> (Option<i32>, String) {
+    let program = Path::new(env!("CARGO_BIN_EXE_kafka-playground")).parent().expect("a folder").to_path_buf();
+    let known = std::env::var_os("PATH").unwrap_or_default();
+    let path = std::env::join_paths([program].into_iter().chain(std::env::split_paths(&known))).expect("a path");
+    let output = command.current_dir(folder).env("PATH", path).env("SCENARIO", "scenario.txt").output().expect("a process");
+    (output.status.code(), String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+fn playground(folder: &Path, arguments: &[&str]) -> (Option<i32>, String) {
+    run(folder, Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("search").args(arguments))
+}
+
+/// What doesn't depend on who searched what: how many cases there were at each level, whether any loses a record, and the faults that do.
+fn essence(report: &str) -> Vec<String> {
+    let report: Value = serde_json::from_str(report).expect("a report");
+    let levels = report["levels"].as_array().expect("levels").iter().map(|level| {
+        let tally = &level["tally"];
+        let tried = tally["run"].as_u64().expect("a count") + tally["same"].as_u64().expect("a count");
+        format!("{} faults: {tried} of {}, any lost: {}", level["faults"], level["cases"], tally["broken"] != 0)
+    });
+    levels.chain([report["found"]["kinds"].to_string()]).collect()
+}
+
+#[test]
+fn shares_of_a_search_add_up() {
+    // Why: a Slurm array or a Kubernetes Job must say the same as one machine that had more time.
+    const SHARES: u32 = 3;
+    let folder = folder("shares");
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/slurm.sh");
+    for task in 1..=SHARES {
+        let mut command = Command::new("sh");
+        command.arg(&script).env("SLURM_ARRAY_TASK_ID", task.to_string()).env("SLURM_ARRAY_TASK_COUNT", SHARES.to_string());
+        assert_eq!(run(&folder, &mut command).0, Some(0));
+    }
+    let files: Vec<String> = (1..=SHARES).map(|task| format!("search-{task}.json")).collect();
+    let files: Vec<&str> = files.iter().map(String::as_str).collect();
+    let (code, merged) = playground(&folder, &[&["merge", "--json"], &files[..]].concat());
+    assert_eq!(code, Some(1), "a record is lost");
+    let (_, alone) = playground(&folder, &["scenario.txt", "--json"]);
+    assert_eq!(essence(&merged), essence(&alone));
+    // One share too few is said.
+    let (_, text) = playground(&folder, &[&["merge"], &files[1..]].concat());
+    assert!(text.contains("only the shares 2/3, 3/3"), "{text}");
+}

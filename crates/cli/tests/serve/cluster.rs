@@ -1,0 +1,63 @@
+//! A cluster in a process of its own, as people start it, and a client that speaks Kafka's protocol.
+
+use kafka_wire::{Request, RequestHeader, Response};
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+pub(crate) struct Cluster {
+    process: Child,
+    pub(crate) bootstrap: String,
+    /// Where its page is.
+    pub(crate) page: String,
+}
+
+impl Cluster {
+    /// Begins with a scenario. `target/tmp` keeps it and what the program complains of, by this name.
+    pub(crate) fn start(name: &str, scenario: &str) -> Cluster {
+        Cluster::with(name, scenario, &["--page", "0"])
+    }
+
+    /// The same with arguments of its own.
+    pub(crate) fn with(name: &str, scenario: &str, arguments: &[&str]) -> Cluster {
+        let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
+        fs::write(&file, scenario).expect("the scenario can be written");
+        let log = File::create(file.with_extension("log")).expect("the log can be written");
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
+        command.arg("serve").arg(file).args(["--port", "0"]).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
+        let mut process = command.spawn().expect("the program starts");
+        let mut lines = BufReader::new(process.stdout.take().expect("its output")).lines();
+        let mut after = |prefix: &str| lines.next()?.ok()?.strip_prefix(prefix).map(str::to_owned);
+        let bootstrap = after("bootstrap.servers=").expect("the address");
+        let page = after("page=http://").expect("the page's address");
+        Cluster { process, bootstrap, page }
+    }
+
+    /// Types a line.
+    pub(crate) fn command(&mut self, line: &str) {
+        writeln!(self.process.stdin.as_mut().expect("its input"), "{line}").expect("it listens");
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        _ = self.process.kill();
+        _ = self.process.wait();
+    }
+}
+
+/// The answer to a request in its newest version; `None` if the connection closes instead.
+pub(crate) fn ask(address: &str, request: impl Into<Request>) -> Option<Response> {
+    let request = request.into();
+    let version = *request.api().versions().end();
+    let header = RequestHeader { api: request.api(), version, correlation_id: 7, client_id: Some("checkout".into()) };
+    let mut socket = TcpStream::connect(address).ok()?;
+    socket.write_all(&request.encode(&header)).ok()?;
+    let mut length = [0; 4];
+    socket.read_exact(&mut length).ok()?;
+    let mut frame = vec![0; u32::from_be_bytes(length) as usize];
+    socket.read_exact(&mut frame).ok()?;
+    Some(Response::decode(&header, frame.into()).expect("a response"))
+}

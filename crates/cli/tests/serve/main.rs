@@ -1,0 +1,97 @@
+//! `kafka-playground serve`, with clients that speak Kafka's protocol by hand.
+
+mod cluster;
+mod hostile;
+mod test_run;
+mod web;
+
+use cluster::{Cluster, ask};
+use kafka_playground::kafka::record::{Record, RecordBatch};
+use kafka_wire::fetch_request::{FetchPartition, FetchTopic};
+use kafka_wire::metadata_request::MetadataRequestTopic;
+use kafka_wire::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_wire::{Bytes, FetchRequest, MetadataRequest, MetadataResponse, ProduceRequest, Response};
+use std::net::TcpStream;
+use std::thread::sleep;
+use std::time::Duration;
+
+/// A broker that is silent for half a second is fenced, so that the test doesn't take long.
+const SCENARIO: &str = "\
+cluster brokers=3 broker.session.timeout.ms=500 broker.heartbeat.interval.ms=100
+topic orders replicas=1,2,3
+";
+
+fn metadata(address: &str) -> Option<MetadataResponse> {
+    let topic = MetadataRequestTopic { name: Some("orders".into()), ..Default::default() };
+    match ask(address, MetadataRequest { topics: Some(vec![topic]), ..Default::default() })? {
+        Response::Metadata(metadata) => Some(metadata),
+        _ => None,
+    }
+}
+
+fn leader(metadata: &MetadataResponse) -> i32 {
+    metadata.topics[0].partitions[0].leader_id
+}
+
+fn address(metadata: &MetadataResponse, broker: i32) -> String {
+    let broker = metadata.brokers.iter().find(|known| known.node_id == broker).expect("the broker");
+    format!("{}:{}", broker.host, broker.port)
+}
+
+/// A batch of one record, as a client sends it.
+fn batch(value: &str) -> Bytes {
+    let record = Record { id: None, key: None, value: Some(value.into()), timestamp_ms: 1_750_000_000_000, coordinator: None };
+    let (first, rest) = RecordBatch::new([record]).to_bytes(0).expect("its bytes");
+    [&first[..], &rest[..]].concat().into()
+}
+
+fn produce(topic_id: u128, records: Bytes) -> ProduceRequest {
+    let partition = PartitionProduceData { index: 0, records: Some(records) };
+    let topic_data = vec![TopicProduceData { topic_id, partition_data: vec![partition], ..Default::default() }];
+    ProduceRequest { acks: -1, timeout_ms: 5_000, topic_data, ..Default::default() }
+}
+
+fn write(address: &str, topic_id: u128, records: Bytes) -> (i16, i64) {
+    let Some(Response::Produce(produced)) = ask(address, produce(topic_id, records)) else { panic!("no answer") };
+    let partition = &produced.responses[0].partition_responses[0];
+    (partition.error_code, partition.base_offset)
+}
+
+fn read(address: &str, topic_id: u128) -> Bytes {
+    let partition = FetchPartition { partition: 0, fetch_offset: 0, partition_max_bytes: 1 << 20, ..Default::default() };
+    let topics = vec![FetchTopic { topic_id, partitions: vec![partition], ..Default::default() }];
+    let Some(Response::Fetch(fetched)) = ask(address, FetchRequest { max_wait_ms: 5_000, min_bytes: 1, topics, ..Default::default() })
+    else {
+        panic!("no answer")
+    };
+    fetched.responses[0].partitions[0].records.clone().expect("records")
+}
+
+#[test]
+fn a_client_writes_and_reads_while_a_broker_dies() {
+    // Why: people break this cluster under their own applications. What was acknowledged must be there when the leader is not.
+    let mut cluster = Cluster::start("a-broker-dies", SCENARIO);
+    let sent = batch("paid");
+
+    let before = metadata(&cluster.bootstrap).expect("metadata");
+    let (first, topic_id) = (address(&before, 1), before.topics[0].topic_id);
+    assert_eq!((leader(&before), write(&first, topic_id, sent.clone())), (1, (0, 0)));
+    // The leader numbers the batch and notes its epoch. The rest stays as the client sent it.
+    assert_eq!(read(&first, topic_id)[16..], sent[16..]);
+
+    cluster.command("kill 1");
+    let after = || metadata(&address(&before, 2)).filter(|after| leader(after) > 1);
+    let after = (0..200)
+        .find_map(|_| {
+            after().or_else(|| {
+                sleep(Duration::from_millis(50));
+                None
+            })
+        })
+        .expect("a new leader");
+    assert!(TcpStream::connect(&first).is_err(), "a dead broker's port refuses");
+    let second = address(&after, leader(&after));
+    assert_eq!(write(&second, topic_id, sent.clone()), (0, 1));
+    let records = read(&second, topic_id);
+    assert_eq!((&records[16..sent.len()], &records[sent.len() + 16..]), (&sent[16..], &sent[16..]));
+}

@@ -1,0 +1,94 @@
+//! `kafka-playground serve FILE -- COMMAND`: what a build sees of it.
+
+use crate::cluster::ask;
+use crate::{batch, metadata, produce};
+use std::fs;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// What a test run left behind.
+struct Run {
+    code: Option<i32>,
+    said: String,
+    saved: PathBuf,
+    junit: String,
+}
+
+/// Runs a shell as the test. While it waits, `act` uses the cluster with this address.
+fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> Run {
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
+    fs::write(&file, scenario).expect("the scenario can be written");
+    let (saved, junit) = (file.with_extension("run"), file.with_extension("xml"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
+    command.arg("serve").arg(&file).arg("--save").arg(&saved).arg("--junit").arg(&junit).args(["--page", "0"]);
+    command.args(["--", "sh", "-c", "echo $BOOTSTRAP_SERVERS; read go"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut process = command.spawn().expect("the program starts");
+    let mut out = BufReader::new(process.stdout.take().expect("its output"));
+    let mut bootstrap = String::new();
+    out.read_line(&mut bootstrap).expect("the addresses");
+    act(bootstrap.trim().split(',').next().expect("the first broker"));
+    process.stdin.take().expect("its input").write_all(b"\n").expect("it listens");
+    let mut said = String::new();
+    out.read_to_string(&mut said).expect("the report");
+    Run { code: process.wait().expect("an end").code(), said, saved, junit: fs::read_to_string(junit).expect("the XML") }
+}
+
+fn code(arguments: &[&str]) -> Option<i32> {
+    let command = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).args(["serve", "--page", "0", "--"]).args(arguments).output();
+    command.expect("the program starts").status.code()
+}
+
+#[test]
+fn the_exit_code_is_that_of_the_test_and_its_promises() {
+    // Why: a build goes by nothing else.
+    assert_eq!([code(&["true"]), code(&["false"]), code(&["no-such-program"])], [Some(0), Some(1), Some(2)]);
+}
+
+#[test]
+fn a_fault_that_never_strikes_fails_the_run() {
+    // Why: with a wrong name in its scenario, a test breaks nothing and proves nothing.
+    let run = test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |_| {});
+    assert_eq!(run.code, Some(1), "{}", run.said);
+    assert!(run.said.contains("Never triggered, so not tested:\n  on Produce order nth=40 kill 1\n"), "{}", run.said);
+    assert!(run.junit.contains(r#"failures="1""#), "{}", run.junit);
+}
+
+#[test]
+fn a_broken_promise_fails_the_run_and_is_reported_the_same_each_time() {
+    // Why: a client that gets no answer sends again, and without idempotence that stores the record twice. The author of the test needs the
+    // reason, again and again, until it is mended.
+    let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise nothing-lost\npromise stored-once
+on Produce orders-0 nth=2 lose response\n";
+    let run = |name: &str| {
+        test(name, scenario, |address| {
+            let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
+            assert!(ask(address, produce(topic_id, batch("a"))).is_some());
+            assert!(ask(address, produce(topic_id, batch("b"))).is_none(), "the answer is lost");
+            assert!(ask(address, produce(topic_id, batch("b"))).is_some());
+        })
+    };
+    let (first, second) = (run("test-run-1"), run("test-run-2"));
+    assert_eq!((first.code, second.code), (Some(1), Some(1)), "{}", first.said);
+    // Only times differ, and the link with them.
+    let timeless = |said: &str| {
+        let lines = said.lines().filter(|line| !line.starts_with("To replay it"));
+        // "BROKEN … (0:00.076)", and "  0:00.076  broker-1 …"
+        let timeless =
+            |line: &str| line.split(" (0:").next().unwrap_or_default().trim_start_matches(|c: char| " 0123456789:.".contains(c)).to_owned();
+        lines.map(timeless).collect::<Vec<_>>()
+    };
+    assert_eq!(timeless(&first.said), timeless(&second.said));
+    assert!(first.said.starts_with("1 of 2 promises broken.\n  BROKEN  No record is stored twice (0:"), "{}", first.said);
+    assert!(first.said.contains("1 record duplicated; the first is orders-0@2."), "{}", first.said);
+    // Other attributes are against the schema that Jenkins checks by.
+    for part in
+        [r#"<testsuites name="playground" tests="3" failures="1" errors="0">"#, r#"<failure message="Broken: No record is stored twice""#]
+    {
+        assert!(first.junit.contains(part), "{part} in {}", first.junit);
+    }
+
+    let report = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("report").arg(&first.saved).output().expect("the program starts");
+    assert_eq!(String::from_utf8_lossy(&report.stdout), first.said, "the recording says the same");
+    assert_eq!(report.status.code(), Some(1));
+}

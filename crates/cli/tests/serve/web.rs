@@ -1,0 +1,185 @@
+//! What the page asks of the server, and what others must not get.
+
+use crate::cluster::Cluster;
+use kafka_playground::kafka::record::TopicPartition;
+use kafka_playground::lab::player::Player;
+use std::fs;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::thread::sleep;
+use std::time::Duration;
+
+const SCENARIO: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1\n";
+
+/// Sends a request with these headers, and returns the status. The answer's body follows.
+fn send(cluster: &Cluster, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
+    let mut socket = TcpStream::connect(&cluster.page).expect("a connection");
+    let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
+    // Its oldest version has answers that end with the connection.
+    write!(socket, "{request} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len()).expect("it listens");
+    let mut answer = BufReader::new(socket);
+    let head: Vec<String> = answer.by_ref().lines().map(|line| line.expect("a line")).take_while(|line| !line.is_empty()).collect();
+    (head[0].split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status"), answer)
+}
+
+fn command(cluster: &Cluster, line: &str) -> (u16, String) {
+    let (status, mut answer) = send(cluster, "POST /command", &[("Host", &cluster.page)], line);
+    let mut text = String::new();
+    answer.read_to_string(&mut text).expect("a text");
+    (status, text)
+}
+
+/// An event of the run.
+#[derive(Debug, Default)]
+struct Event {
+    kind: String,
+    id: String,
+    data: Vec<String>,
+}
+
+/// What the server tells of its run. Where its brokers listen is left out: that is another one's test.
+fn follow(cluster: &Cluster, after: &str) -> impl Iterator<Item = Event> {
+    let (status, answer) = send(cluster, "GET /run", &[("Host", &cluster.page), ("Last-Event-ID", after)], "");
+    assert_eq!(status, 200);
+    let mut lines = answer.lines().map_while(Result::ok);
+    std::iter::from_fn(move || {
+        let mut event = Event::default();
+        for line in lines.by_ref().take_while(|line| !line.is_empty()) {
+            match line.split_once(": ").expect("a field") {
+                ("event", kind) => event.kind = kind.to_owned(),
+                ("id", id) => event.id = id.to_owned(),
+                ("data", data) => event.data.push(data.to_owned()),
+                _ => {}
+            }
+        }
+        (!event.kind.is_empty()).then_some(event)
+    })
+    .filter(|event| event.kind != "brokers")
+}
+
+/// Whether the run has such a command.
+fn was_told(cluster: &Cluster, command: &str) -> bool {
+    let run = follow(cluster, "").next().expect("the run so far");
+    run.data.iter().any(|line| line.split(' ').nth(1) == Some(command))
+}
+
+#[test]
+fn a_command_is_answered_once_it_is_done() {
+    // Why: a test in any language breaks and heals the cluster like this, and goes on when it is done.
+    let cluster = Cluster::start("web-command", SCENARIO);
+    assert_eq!(command(&cluster, "produce p1 orders value=1\n"), (200, "orders-0@0\n".to_owned()));
+    let (status, why) = command(&cluster, "kill 9");
+    assert_eq!(status, 400, "{why}");
+    let (status, why) = command(&cluster, "kill 1\nkill 2");
+    assert_eq!((status, &*why), (400, "found 2 lines, expected one command\n"));
+    assert!(!was_told(&cluster, "kill"), "nothing that is wrong is done in part");
+}
+
+#[test]
+fn a_stream_that_was_cut_goes_on_where_it_was() {
+    // Why: a page that lost its connection must not load hours of a run again, and must come to the same state as the cluster.
+    let cluster = Cluster::start("web-cut", SCENARIO);
+    let begin = follow(&cluster, "").next().expect("the run so far");
+    assert_eq!((&*begin.kind, begin.data[0].starts_with("cluster ")), ("begin", true));
+
+    assert_eq!(command(&cluster, "produce p1 orders value=1").0, 200);
+    let mut events = follow(&cluster, &begin.id);
+    let more = events.next().expect("what was missed");
+    assert_eq!((&*more.kind, more.data.len()), ("more", 2));
+    assert!(more.data[0].ends_with(" produce p1 orders value=1"), "{more:?}");
+
+    let state = events.next().expect("the state's hash");
+    let (reached, hash) = state.data[0].split_once(' ').expect("an instant and a hash");
+    assert_eq!((&*state.kind, reached), ("state", &*more.data[1]));
+    let run = [&begin.data[..], &more.data].concat().join("\n");
+    let here = Player::open(&run).unwrap_or_else(|error| panic!("{error}\n{run}"));
+    assert_eq!(format!("{:016x}", here.lab.world().state_hash()), hash, "{run}");
+
+    let other = Cluster::start("web-cut-other", SCENARIO);
+    assert_eq!(follow(&other, &begin.id).next().expect("its run").kind, "begin", "another cluster's run is another one");
+}
+
+#[test]
+fn pages_of_other_sites_get_nothing_and_change_nothing() {
+    // Why: whatever a browser has open can send requests to this machine, and may have a name that was pointed at it.
+    let cluster = Cluster::start("web-others", SCENARIO);
+    let own = format!("http://{}", cluster.page);
+    let port = cluster.page.rsplit(':').next().expect("a port");
+    let (rebound, local) = (format!("evil.example:{port}"), format!("localhost:{port}"));
+    let strangers: [&[(&str, &str)]; 7] = [
+        &[("Host", &cluster.page), ("Origin", "http://evil.example")],
+        &[("Host", &cluster.page), ("Origin", "http://127.0.0.1:1")],
+        &[("Host", &cluster.page), ("Origin", "null")],
+        &[("Host", &rebound)],
+        &[("Host", &rebound), ("Origin", &format!("http://{rebound}"))],
+        &[("Host", &cluster.page), ("Sec-Fetch-Site", "cross-site"), ("Sec-Fetch-Mode", "no-cors")],
+        &[],
+    ];
+    for headers in strangers {
+        for request in ["GET /run", "POST /command", "GET /"] {
+            let (status, answer) = send(&cluster, request, headers, "pause 1");
+            assert_eq!(status, 403, "{request} with {headers:?}");
+            assert!(answer.lines().map_while(Result::ok).all(|line| !line.contains("cluster ")));
+        }
+    }
+    assert!(!was_told(&cluster, "pause"));
+    let friends: [&[(&str, &str)]; 3] =
+        [&[("Host", &cluster.page), ("Origin", &own)], &[("Host", &local)], &[("Host", &format!("[::1]:{port}"))]];
+    for headers in friends {
+        assert_eq!(send(&cluster, "POST /command", headers, "pause 1\n").0, 200, "{headers:?}");
+        assert_eq!(command(&cluster, "resume 1").0, 200);
+    }
+    assert!(was_told(&cluster, "pause"));
+}
+
+#[test]
+fn a_port_that_is_taken_is_no_obstacle() {
+    // Why: many programs listen on 8080, and whoever only wants the cluster should not have to know of a page.
+    let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = taken.local_addr().expect("its address").port();
+    let cluster = Cluster::with("web-taken", SCENARIO, &["--page", &port.to_string()]);
+    assert_ne!(cluster.page, format!("127.0.0.1:{port}"));
+    assert_eq!(command(&cluster, "describe brokers").0, 200);
+}
+
+#[test]
+fn a_reader_that_stops_reading_costs_no_memory() {
+    // Why: a laptop that sleeps with the page open must not fill this machine's memory. What the reader misses is not made before he reads on.
+    let cluster = Cluster::start("web-slow", SCENARIO);
+    let mut events = follow(&cluster, "");
+    assert_eq!(events.next().expect("the run so far").kind, "begin");
+    let (line, lines) = (format!("producer p2 client.rack={}", "x".repeat(1 << 20)), 15);
+    for number in 0..lines {
+        assert_eq!(command(&cluster, &line.replace("p2", &format!("q{number}"))).0, 200);
+        sleep(Duration::from_millis(60));
+    }
+    let sizes: Vec<usize> = events
+        .filter(|event| event.kind == "more")
+        .map(|event| event.data.len() - 1)
+        .scan(0, |sum, size| {
+            let before = *sum;
+            *sum += size;
+            (before < lines).then_some(size)
+        })
+        .collect();
+    assert_eq!(sizes.iter().sum::<usize>(), lines);
+    assert!(sizes.iter().any(|size| *size > 3), "{sizes:?}");
+}
+
+#[test]
+fn what_is_older_than_the_server_keeps_is_forgotten() {
+    // Why: a cluster that runs for days must not fill the memory, and its page and its file must open at once.
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept.txt");
+    let cluster = Cluster::with("web-keep", SCENARIO, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
+    assert_eq!(command(&cluster, "produce p1 orders value=1\n").0, 200);
+    let begin = (0..200).find_map(|_| {
+        sleep(Duration::from_millis(50));
+        follow(&cluster, "").next().filter(|event| event.data[0].starts_with("world "))
+    });
+    let saved = fs::read_to_string(file).expect("the file");
+    for run in [begin.expect("a run that begins later").data.join("\n"), saved] {
+        let player = Player::open(&run).expect("the run opens");
+        assert_eq!(player.lab.world().ledger.acknowledged(&TopicPartition::new(&"orders".into(), 0)), 1);
+    }
+}

@@ -1,0 +1,329 @@
+//! Routes requests and replies (`KafkaApis`), and serves those that need no file of their own: Metadata, ListOffsets, OffsetForLeaderEpoch,
+//! InitProducerId, and admin requests, which are forwarded to the controller.
+
+use super::disk::Write;
+use super::{Broker, Forwarded};
+use crate::effect::{Channel, Effects, Incoming, Reply};
+use crate::errors::ErrorCode;
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::group::GroupRequest;
+use crate::protocol::{ListedOffset, 
+    AdminRequest, BrokerInfo, CreatableTopic, Isolation, MetadataResponse, OffsetQuery, PartitionMetadata, Placement, Request, Response,
+    TopicMetadata,
+};
+use crate::record::{Topic, TopicId, TopicPartition, is_valid_topic_name};
+use crate::timer::BrokerTimer;
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, SECOND};
+use std::rc::Rc;
+
+/// Time before a request is forwarded again.
+const FORWARD_PAUSE: Micros = 50 * MILLISECOND;
+/// How long a broker tries to forward a request, even if its client has given up (`BrokerServer.clientToControllerChannelManager`).
+const FORWARD_TIMEOUT: Micros = 60 * SECOND;
+
+impl Broker {
+    /// Serves a request. Writes have to wait if the disk is slow.
+    pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        if let Request::Produce { .. } = &*incoming.request {
+            if let Some(Write::Request(incoming)) = self.wait_for_disk(now, Write::Request(incoming), out) {
+                self.serve(now, incoming, out);
+            }
+        } else {
+            self.serve(now, incoming, out);
+        }
+    }
+
+    pub(super) fn serve(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        let ticket = incoming.ticket;
+        if self.zk.as_ref().is_some_and(|zk| zk.closing) {
+            out.hang_up(ticket, true);
+            return;
+        }
+        match &*incoming.request {
+            Request::Metadata { topics, allow_auto_topic_creation } => {
+                self.on_metadata(now, ticket, topics, *allow_auto_topic_creation, out)
+            }
+            Request::Inquiry(_) => out.answer(ticket, Response::Inquiry),
+            Request::Produce { transactional_id: Some(_), .. } | Request::Group(GroupRequest::TxnOffsetCommit { .. }) => {
+                self.verify_transaction(now, incoming, out)
+            }
+            Request::Produce { .. } => self.on_produce(now, &incoming, &[], out),
+            Request::Fetch(_) => self.on_fetch(now, ticket, incoming.request.clone(), out),
+            Request::ListOffsets { isolation, partitions } => self.on_list_offsets(ticket, *isolation, partitions, out),
+            Request::OffsetForLeaderEpoch { partitions } => self.on_offset_for_leader_epoch(ticket, partitions, out),
+            Request::InitProducerId => self.on_init_producer_id(now, ticket, out),
+            Request::Group(request) => self.on_group(now, ticket, request, out),
+            Request::Admin(AdminRequest::DeleteRecords { partition, offset }) => self.on_delete_records(ticket, partition, *offset, out),
+            Request::Transaction(request) => self.on_transaction(now, ticket, request, out),
+            Request::Share(request) => self.on_share(now, ticket, request, out),
+            // Any broker may change configurations; everything else is up to the controller.
+            Request::Admin(request @ AdminRequest::AlterConfigs { .. })
+                if self.zk.is_some() && !self.is_zk_controller() && !self.image.brokers.contains_key(&incoming.from.0) =>
+            {
+                self.on_admin(now, ticket, request, out);
+            }
+            Request::Admin(_)
+            | Request::AlterPartition { .. }
+            | Request::AllocateProducerIds { .. }
+            | Request::ControlledShutdown { .. }
+                if self.zk.is_some() =>
+            {
+                self.on_controller_request(now, ticket, incoming.request, out);
+            }
+            Request::Admin(request) => self.on_admin(now, ticket, request, out),
+            Request::Control(request) => self.on_control(now, ticket, request, out),
+            _ => out.hang_up(ticket, true),
+        }
+    }
+
+    fn on_admin(&mut self, now: Micros, ticket: Ticket, request: &AdminRequest, out: &mut Effects) {
+        self.forward(now, ticket, Rc::new(Request::Admin(request.clone())), now + FORWARD_TIMEOUT, out);
+    }
+
+    /// Handles the response to a call, or its failure.
+    pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
+        match &*reply.request {
+            Request::BrokerRegistration { .. } => self.on_registered(now, &reply, out),
+            Request::BrokerHeartbeat { .. } => self.on_heartbeat_answer(now, &reply, out),
+            Request::FetchMetadata(_) => self.on_metadata_fetched(now, &reply, out),
+            Request::Fetch(_) => match fetched_bytes(&reply) {
+                false => self.on_fetched(now, &reply, out),
+                true => {
+                    if let Some(Write::Reply(reply)) = self.wait_for_disk(now, Write::Reply(reply), out) {
+                        self.on_fetched(now, &reply, out);
+                    }
+                }
+            },
+            Request::AssignReplicasToDirs { .. } => self.on_assigned(now, &reply, out),
+            Request::OffsetForLeaderEpoch { .. } => self.on_fetched(now, &reply, out),
+            Request::AlterPartition { .. } => self.on_altered(now, &reply, out),
+            Request::AllocateProducerIds { .. } => self.on_producer_ids(now, &reply, out),
+            Request::ListOffsets { .. } => self.on_leader_offsets(now, &reply, out),
+            Request::Transaction(request) => self.on_transaction_reply(now, request, &reply, out),
+            Request::Share(_) => self.on_share_reply(now, &reply, out),
+            Request::Produce { .. } => self.on_dead_letter_reply(now, &reply, out),
+            Request::Admin(_) => self.on_forwarded(now, reply, out),
+            Request::Zk(_) => self.on_zk_reply(now, &reply, out),
+            Request::Control(_) => self.on_control_reply(now, &reply, out),
+            Request::ControlledShutdown { .. } => self.on_controlled_shutdown(now, &reply, out),
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_metadata(&mut self, now: Micros, ticket: Ticket, topics: &[Topic], auto_create: bool, out: &mut Effects) {
+        let image = self.image.clone();
+        let mut answer = Vec::with_capacity(topics.len());
+        for topic in topics {
+            let Some(t) = image.topics.get(topic) else {
+                let mut error = ErrorCode::UnknownTopicOrPartition;
+                if !is_valid_topic_name(topic) {
+                    error = ErrorCode::InvalidTopicException;
+                } else if auto_create && self.settings.auto_create_topics_enable {
+                    self.auto_create(now, topic, self.settings.num_partitions, self.settings.default_replication_factor, Vec::new(), out);
+                }
+                answer.push(TopicMetadata { error, topic: topic.clone(), topic_id: TopicId::default(), partitions: Vec::new() });
+                continue;
+            };
+            // A partition without replicas has not been announced yet.
+            let partitions = t.partitions.iter().enumerate().filter(|(_, r)| !r.replicas.is_empty()).map(|(i, r)| {
+                let leader = if image.brokers.contains_key(&r.leader) { r.leader } else { NO_LEADER };
+                PartitionMetadata {
+                    error: if leader == NO_LEADER { ErrorCode::LeaderNotAvailable } else { ErrorCode::None },
+                    partition: i as i32,
+                    leader,
+                    leader_epoch: r.leader_epoch,
+                    replicas: r.replicas.clone(),
+                    isr: r.isr.clone(),
+                }
+            });
+            answer.push(TopicMetadata { error: ErrorCode::None, topic: topic.clone(), topic_id: t.id, partitions: partitions.collect() });
+        }
+        out.answer(ticket, self.metadata_of(answer));
+    }
+
+    /// The brokers, with what there is to say of the topics that were asked for.
+    pub(super) fn metadata_of(&self, topics: Vec<TopicMetadata>) -> Response {
+        let live = self.image.brokers.iter().filter(|(_, broker)| !broker.fenced);
+        let brokers = live.map(|(id, broker)| BrokerInfo { id: *id, rack: broker.rack.clone() }).collect();
+        let known = self.zk.as_ref().map_or(NO_LEADER, |zk| zk.controller_id);
+        let controller = if self.image.brokers.contains_key(&known) { known } else { NO_LEADER };
+        Response::Metadata(Box::new(MetadataResponse { brokers, controller, topics }))
+    }
+
+    /// Asks the controller to create a missing topic, unless that request is already on its way.
+    pub(super) fn auto_create(
+        &mut self,
+        now: Micros,
+        topic: &Topic,
+        partitions: i32,
+        replication_factor: i16,
+        configs: Vec<(Rc<str>, Rc<str>)>,
+        out: &mut Effects,
+    ) {
+        if self.auto_creating.insert(topic.clone()) {
+            let placement = Placement::Automatic { partitions, replication_factor };
+            let request = AdminRequest::CreateTopics(vec![CreatableTopic { topic: topic.clone(), placement, configs }]);
+            self.forward(now, Ticket::default(), Rc::new(Request::Admin(request)), now + FORWARD_TIMEOUT, out);
+        }
+    }
+
+    pub(super) fn on_list_offsets(
+        &mut self,
+        ticket: Ticket,
+        isolation: Isolation,
+        partitions: &[(TopicPartition, i32, OffsetQuery)],
+        out: &mut Effects,
+    ) {
+        let answer = partitions.iter().map(|(partition, epoch, query)| match self.offset_of(partition, *epoch, *query, isolation) {
+            Ok((offset, leader_epoch)) => ListedOffset { partition: partition.clone(), error: ErrorCode::None, offset, leader_epoch },
+            Err(error) => ListedOffset::failed(partition.clone(), error),
+        });
+        out.answer(ticket, Response::ListOffsets(answer.collect()));
+    }
+
+    pub(super) fn offset_of(
+        &self,
+        partition: &TopicPartition,
+        epoch: i32,
+        query: OffsetQuery,
+        isolation: Isolation,
+    ) -> Result<(i64, i32), ErrorCode> {
+        let r = self.replicas.get(partition).ok_or_else(|| self.missing_error(partition))?;
+        if epoch >= 0 && epoch < r.leader_epoch {
+            return Err(ErrorCode::FencedLeaderEpoch);
+        }
+        if epoch > r.leader_epoch {
+            return Err(ErrorCode::UnknownLeaderEpoch);
+        }
+        let leader = r.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let bound = match isolation {
+            Isolation::LogEnd => r.log.end_offset(),
+            Isolation::HighWatermark => r.high_watermark,
+            Isolation::LastStable => r.last_stable_offset(),
+        };
+        if !matches!(query, OffsetQuery::Earliest) && isolation != Isolation::LogEnd && r.high_watermark < leader.epoch_start_offset {
+            return Err(ErrorCode::OffsetNotAvailable);
+        }
+        Ok(match query {
+            OffsetQuery::Earliest => (r.log.start_offset(), r.log.epochs.entries().first().map_or(-1, |e| e.epoch)),
+            OffsetQuery::Latest => (bound, r.leader_epoch),
+            OffsetQuery::At(time_ms) => {
+                let found = r.log.batches(r.log.start_offset(), bound).find_map(|b| {
+                    b.iter()
+                        .find(|(offset, record)| *offset < bound && record.timestamp_ms >= time_ms)
+                        .map(|(offset, _)| (offset, b.leader_epoch))
+                });
+                found.unwrap_or((-1, -1))
+            }
+        })
+    }
+
+    pub(super) fn on_offset_for_leader_epoch(&mut self, ticket: Ticket, partitions: &[(TopicPartition, i32, i32)], out: &mut Effects) {
+        let answer = partitions.iter().map(|(partition, current, asked)| {
+            let found = match self.replicas.get(partition) {
+                None => Err(self.missing_error(partition)),
+                Some(r) if *current >= 0 && *current < r.leader_epoch => Err(ErrorCode::FencedLeaderEpoch),
+                Some(r) if *current > r.leader_epoch => Err(ErrorCode::UnknownLeaderEpoch),
+                Some(r) if r.leader().is_none() => Err(ErrorCode::NotLeaderOrFollower),
+                Some(r) => Ok(r.log.epochs.end_offset_for(*asked, r.log.end_offset())),
+            };
+            match found {
+                Ok((epoch, end)) => (partition.clone(), ErrorCode::None, epoch, end),
+                Err(error) => (partition.clone(), error, -1, -1),
+            }
+        });
+        out.answer(ticket, Response::OffsetForLeaderEpoch(answer.collect()));
+    }
+
+    pub(super) fn on_init_producer_id(&mut self, _now: Micros, ticket: Ticket, out: &mut Effects) {
+        match self.producer_ids.next() {
+            Some(producer_id) => out.answer(ticket, Response::InitProducerId { error: ErrorCode::None, producer_id, epoch: 0 }),
+            None => {
+                let first = self.wants_producer_id.is_empty();
+                self.wants_producer_id.push(ticket);
+                if first {
+                    self.ask_producer_ids(out);
+                }
+            }
+        }
+    }
+
+    pub(super) fn ask_producer_ids(&mut self, out: &mut Effects) {
+        let Some(controller) = self.controller() else {
+            self.no_producer_ids(out);
+            return;
+        };
+        let request = Request::AllocateProducerIds { broker: self.identity() };
+        out.call(controller, Channel::Control, request, self.settings.controller_socket_timeout);
+    }
+
+    pub(super) fn on_producer_ids(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        if let Ok(Response::AllocateProducerIds { first, count }) = &reply.result {
+            self.producer_ids = *first..*first + i64::from(*count);
+            for ticket in std::mem::take(&mut self.wants_producer_id) {
+                self.on_init_producer_id(now, ticket, out);
+            }
+        } else {
+            self.no_producer_ids(out);
+        }
+    }
+
+    fn no_producer_ids(&mut self, out: &mut Effects) {
+        for ticket in std::mem::take(&mut self.wants_producer_id) {
+            out.answer(ticket, Response::InitProducerId { error: ErrorCode::CoordinatorLoadInProgress, producer_id: -1, epoch: -1 });
+        }
+    }
+
+    /// Forwards a request to the controller, whose response goes to `ticket`. If no controller is known, the request waits.
+    pub(super) fn forward(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, deadline: Micros, out: &mut Effects) {
+        match self.controller() {
+            Some(controller) => {
+                let timeout = self.settings.request_timeout.min(deadline - now).max(0);
+                let call = out.call(controller, Channel::Control, (*request).clone(), timeout);
+                self.forwarded.insert(call, Forwarded { ticket, deadline });
+            }
+            None => self.forward_later(now, Forwarded { ticket, deadline }, request, out),
+        }
+    }
+
+    fn forward_later(&mut self, now: Micros, forwarded: Forwarded, request: Rc<Request>, out: &mut Effects) {
+        self.waiting_forwards.push((forwarded, request));
+        if !self.forward_is_armed {
+            self.forward_is_armed = true;
+            self.wake(now + FORWARD_PAUSE, BrokerTimer::Forward, out);
+        }
+    }
+
+    pub(super) fn on_forwarded(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
+        let Some(forwarded) = self.forwarded.remove(&reply.call) else { return };
+        match reply.result {
+            Ok(Response::Error(ErrorCode::NotController)) | Err(_) => self.forward_later(now, forwarded, reply.request, out),
+            Ok(response) => self.end_forward(forwarded, &reply.request, response, out),
+        }
+    }
+
+    fn end_forward(&mut self, forwarded: Forwarded, request: &Request, response: Response, out: &mut Effects) {
+        if let Request::Admin(AdminRequest::CreateTopics(topics)) = request {
+            for t in topics {
+                self.auto_creating.remove(&t.topic);
+            }
+        }
+        out.answer(forwarded.ticket, response);
+    }
+
+    pub(super) fn retry_waiting(&mut self, now: Micros, out: &mut Effects) {
+        for (forwarded, request) in std::mem::take(&mut self.waiting_forwards) {
+            if now < forwarded.deadline {
+                self.forward(now, forwarded.ticket, request, forwarded.deadline, out);
+            } else {
+                self.end_forward(forwarded, &request, Response::Error(ErrorCode::RequestTimedOut), out);
+            }
+        }
+    }
+}
+
+/// Whether a fetch response contains records to be written.
+fn fetched_bytes(reply: &Reply) -> bool {
+    matches!(&reply.result, Ok(Response::Fetch(answer)) if answer.iter().any(|p| !p.batches.is_empty()))
+}

@@ -1,0 +1,110 @@
+//! Removes old records: by retention, by compaction, and when an administrator asks (DeleteRecords).
+
+use super::Broker;
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::fact::{Fact, RemovedBy};
+use crate::protocol::Response;
+use crate::record::{TopicPartition, is_internal};
+use crate::timer::BrokerTimer;
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros};
+use serde::{Deserialize, Serialize};
+
+/// A DeleteRecords request that waits until every replica has moved its log start (`DelayedDeleteRecords`).
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct DelayedDelete {
+    ticket: Ticket,
+    partition: TopicPartition,
+    offset: i64,
+}
+
+impl Broker {
+    /// Deletes old segments of the logs that are not compacted (`LogManager.cleanupLogs`).
+    pub(super) fn check_retention(&mut self, now: Micros, out: &mut Effects) {
+        self.clean(now, false, out);
+        self.wake(now + self.settings.retention_check_interval.max(MILLISECOND), BrokerTimer::Retention, out);
+    }
+
+    /// Compacts logs, and deletes the old segments of those that are also retained for a limited time (`LogCleaner.CleanerThread`).
+    pub(super) fn run_cleaner(&mut self, now: Micros, out: &mut Effects) {
+        self.clean(now, true, out);
+        if let Some(backoff) = self.settings.cleaner_backoff {
+            self.wake(now + backoff.max(MILLISECOND), BrokerTimer::Cleaner, out);
+        }
+    }
+
+    fn clean(&mut self, now: Micros, compacted: bool, out: &mut Effects) {
+        let partitions: Vec<TopicPartition> = self.replicas.keys().cloned().collect();
+        for partition in partitions {
+            let config = self.log_config(&partition.topic);
+            let Some(replica) = self.replicas.get_mut(&partition).filter(|_| config.compaction.is_some() == compacted) else { continue };
+            let now_ms = now / MILLISECOND;
+            let from = replica.log.start_offset();
+            let records = config.compaction.map_or(0, |c| replica.log.compact_if_dirty(now_ms, replica.last_stable_offset(), c));
+            replica.log.delete_old_segments(now_ms, replica.high_watermark, config.retention);
+            let to = replica.log.start_offset();
+            if replica.leader().is_none() || is_internal(&partition.topic) {
+                continue;
+            }
+            if records > 0 {
+                out.fact(Fact::LogCompacted { partition: partition.clone(), records: records as i32 });
+            }
+            if to > from {
+                out.fact(Fact::RecordsRemoved { partition, from, to, by: RemovedBy::Retention });
+            }
+        }
+    }
+
+    /// Moves the start of a log that this broker leads (`Partition.deleteRecordsOnLeader`).
+    pub(super) fn on_delete_records(&mut self, ticket: Ticket, partition: &TopicPartition, offset: i64, out: &mut Effects) {
+        match self.delete_records(partition, offset, out) {
+            Ok(offset) => {
+                self.deletes.push(DelayedDelete { ticket, partition: partition.clone(), offset });
+                self.check_deletes(out);
+            }
+            Err(error) => out.answer(ticket, Response::Error(error)),
+        }
+    }
+
+    fn delete_records(&mut self, partition: &TopicPartition, offset: i64, out: &mut Effects) -> Result<i64, ErrorCode> {
+        if is_internal(&partition.topic) {
+            return Err(ErrorCode::InvalidTopicException);
+        }
+        let allowed = self.log_config(&partition.topic).allows_delete_records();
+        let missing = self.missing_error(partition);
+        let replica = self.replicas.get_mut(partition).ok_or(missing)?;
+        replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        if !allowed {
+            return Err(ErrorCode::PolicyViolation);
+        }
+        let offset = if offset == -1 { replica.high_watermark } else { offset };
+        if !(0..=replica.high_watermark).contains(&offset) {
+            return Err(ErrorCode::OffsetOutOfRange);
+        }
+        let from = replica.log.start_offset();
+        replica.log.advance_start_to(offset);
+        if offset > from {
+            out.fact(Fact::RecordsRemoved { partition: partition.clone(), from, to: offset, by: RemovedBy::DeleteRecords });
+        }
+        Ok(offset)
+    }
+
+    /// Answers the DeleteRecords requests whose offset every live replica has reached (`Partition.lowWatermarkIfLeader`).
+    pub(super) fn check_deletes(&mut self, out: &mut Effects) {
+        let deletes = std::mem::take(&mut self.deletes);
+        for delete in deletes {
+            let leader = self.replicas.get(&delete.partition).and_then(|replica| replica.leader());
+            let Some(leader) = leader else {
+                out.answer(delete.ticket, Response::Error(ErrorCode::NotLeaderOrFollower));
+                continue;
+            };
+            let is_live = |id: &i32| self.image.brokers.get(id).is_some_and(|broker| !broker.fenced);
+            if leader.followers.iter().all(|(id, follower)| follower.log_start_offset >= delete.offset || !is_live(id)) {
+                out.answer(delete.ticket, Response::Admin);
+            } else {
+                self.deletes.push(delete);
+            }
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! Connects the group coordinator to its broker: requests, timers, and records in `__consumer_offsets`. The transaction coordinator's records
+//! are written here as well.
+
+use super::{Broker, share};
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::group;
+use crate::group::coordinator::refusal;
+use crate::group::effects::{Append, AppendId, CoordinatorEffects};
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::Response;
+use crate::protocol::group::{GroupRequest, GroupResponse};
+use crate::record::coordinator::CoordinatorRecord;
+use crate::record::{BatchKind, RecordBatch, Topic, TopicPartition};
+use crate::timer::{BrokerTimer, GroupTimer};
+use crate::sim::Micros;
+use crate::sim::network::Ticket;
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";
+pub(super) const TRANSACTION_TOPIC: &str = "__transaction_state";
+
+/// What a coordinator's records were written for.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) enum WrittenFor {
+    /// The coordinator of groups or transactions hears of it.
+    Append(AppendId),
+    /// A share coordinator answers, if anybody asked.
+    Share(Option<share::Answer>),
+}
+
+/// Records of a coordinator that wait to be committed.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Wait {
+    purpose: WrittenFor,
+    partition: TopicPartition,
+    required: i64,
+}
+
+impl Broker {
+    pub(super) fn on_group(&mut self, now: Micros, ticket: Ticket, request: &GroupRequest, out: &mut Effects) {
+        if let GroupRequest::FindCoordinator { group } = request {
+            let (error, broker) = match self.find_coordinator(now, group, out) {
+                Some(broker) => (ErrorCode::None, broker),
+                None => (ErrorCode::CoordinatorNotAvailable, -1),
+            };
+            out.answer(ticket, Response::Group(Box::new(GroupResponse::FindCoordinator { error, broker })));
+            return;
+        }
+        // A group has one type, even without members: nobody joins a share group with another protocol.
+        let refused = match request {
+            GroupRequest::JoinGroup(join) => Some((&join.group, ErrorCode::InconsistentGroupProtocol)),
+            GroupRequest::ConsumerGroupHeartbeat(heartbeat) => Some((&heartbeat.group, ErrorCode::GroupIdNotFound)),
+            _ => None,
+        };
+        if let Some((_, error)) = refused.filter(|(group, _)| self.share.groups.get(group).is_some()) {
+            return out.answer(ticket, Response::Group(Box::new(refusal(request, error))));
+        }
+        let mut effects = CoordinatorEffects::default();
+        self.groups.on_request(now, ticket, request, &self.image, out.rng, &mut effects);
+        self.apply_coordinator(now, effects, out);
+    }
+
+    /// Deletes the offsets that groups have committed for a deleted topic, as `BrokerMetadataPublisher` does.
+    pub(super) fn forget_offsets(&mut self, now: Micros, topic: &str, out: &mut Effects) {
+        let mut effects = CoordinatorEffects::default();
+        self.groups.on_topic_deleted(now, topic, &mut effects);
+        self.apply_coordinator(now, effects, out);
+    }
+
+    pub(super) fn on_group_timer(&mut self, now: Micros, timer: GroupTimer, out: &mut Effects) {
+        let mut effects = CoordinatorEffects::default();
+        self.groups.on_timer(now, timer, &mut effects);
+        self.apply_coordinator(now, effects, out);
+    }
+
+    /// The leader of the group's partition of `__consumer_offsets`. If that topic is missing, it gets created.
+    fn find_coordinator(&mut self, now: Micros, group: &str, out: &mut Effects) -> Option<i32> {
+        let image = self.image.clone();
+        let Some(topic) = image.topics.get(OFFSETS_TOPIC) else {
+            let segment_bytes = self.settings.offsets_topic_segment_bytes.to_string().into();
+            let configs = vec![("cleanup.policy".into(), "compact".into()), ("segment.bytes".into(), segment_bytes)];
+            let (partitions, factor) = (self.settings.offsets_topic_num_partitions, self.settings.offsets_topic_replication_factor);
+            self.auto_create(now, &OFFSETS_TOPIC.into(), partitions, factor, configs, out);
+            return None;
+        };
+        let partition = group::partition_for(group, topic.partitions.len() as u32) as usize;
+        topic.partitions.get(partition).map(|r| r.leader).filter(|l| *l != NO_LEADER && image.brokers.contains_key(l))
+    }
+
+    fn apply_coordinator(&mut self, now: Micros, effects: CoordinatorEffects, out: &mut Effects) {
+        for fact in effects.facts {
+            out.fact(fact);
+        }
+        for (at, timer) in effects.wakes {
+            self.wake(at, BrokerTimer::Group(timer), out);
+        }
+        for (ticket, response) in effects.answers {
+            out.answer(ticket, Response::Group(Box::new(response)));
+        }
+        for append in effects.appends {
+            self.append_records(now, &OFFSETS_TOPIC.into(), append, out);
+        }
+    }
+
+    /// Writes the records of the coordinator of groups or transactions. Those of a transaction carry its producer.
+    pub(super) fn append_records(&mut self, now: Micros, topic: &Topic, append: Append, out: &mut Effects) {
+        let mut batch = RecordBatch::new(append.records);
+        if let Some(CoordinatorRecord::PendingOffset { producer, .. }) =
+            batch.records.simulated().first().and_then(|(_, r)| r.coordinator.as_deref())
+        {
+            (batch.producer_id, batch.producer_epoch, batch.kind) = (producer.id, producer.epoch, BatchKind::Transactional);
+        }
+        self.write(now, &TopicPartition::new(topic, append.partition), &batch, WrittenFor::Append(append.id), out);
+    }
+
+    /// Writes a coordinator's batch with acks=all. Returns whether it was appended.
+    pub(super) fn write(
+        &mut self,
+        now: Micros,
+        partition: &TopicPartition,
+        batch: &RecordBatch,
+        purpose: WrittenFor,
+        out: &mut Effects,
+    ) -> bool {
+        match self.append(partition, batch, true, None, out) {
+            Ok(appended) => {
+                self.await_append(purpose, partition, appended.last_offset + 1);
+                self.advance_high_watermark(now, partition, out);
+                self.complete_fetches(partition, out);
+                self.check_coordinator_appends(now, partition, out);
+                true
+            }
+            Err(error) => {
+                self.append_ended(now, partition, purpose, Err(error), out);
+                false
+            }
+        }
+    }
+
+    /// Waits until the high watermark has reached `required`.
+    pub(super) fn await_append(&mut self, purpose: WrittenFor, partition: &TopicPartition, required: i64) {
+        self.coordinator_waits.push_back(Wait { purpose, partition: partition.clone(), required });
+    }
+
+    fn append_ended(
+        &mut self,
+        now: Micros,
+        partition: &TopicPartition,
+        purpose: WrittenFor,
+        result: Result<(), ErrorCode>,
+        out: &mut Effects,
+    ) {
+        let append = match purpose {
+            WrittenFor::Append(append) => append,
+            WrittenFor::Share(answer) => return share::written(result, answer, out),
+        };
+        if &*partition.topic == TRANSACTION_TOPIC {
+            return self.transaction_append_ended(now, append, result, out);
+        }
+        let mut effects = CoordinatorEffects::default();
+        match result {
+            Ok(()) => self.groups.append_done(now, append, &mut effects),
+            Err(error) => self.groups.append_failed(now, append, error, &mut effects),
+        }
+        self.apply_coordinator(now, effects, out);
+    }
+
+    /// Completes the coordinators' appends to a partition that are committed by now.
+    pub(super) fn check_coordinator_appends(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        let mut index = 0;
+        while let Some(wait) = self.coordinator_waits.get(index) {
+            let required = (wait.partition == *partition).then_some(wait.required);
+            let Some(result) = required.and_then(|required| self.reached(partition, required)) else {
+                index += 1;
+                continue;
+            };
+            let Some(wait) = self.coordinator_waits.remove(index) else { return };
+            index = 0;
+            self.append_ended(now, partition, wait.purpose, result, out);
+        }
+    }
+
+    /// Loads the groups or transactions of a partition that this broker has begun to lead.
+    pub(super) fn load_coordinator(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        if !matches!(&*partition.topic, OFFSETS_TOPIC | TRANSACTION_TOPIC) {
+            return;
+        }
+        let Some(replica) = self.replicas.get(partition) else { return };
+        let leader_epoch = replica.leader_epoch;
+        let batches: Vec<Rc<RecordBatch>> = replica.log.batches(replica.log.start_offset(), replica.log.end_offset()).cloned().collect();
+        let records = batches.iter().flat_map(|b| b.records.simulated().iter().map(|(_, record)| record));
+        if &*partition.topic == TRANSACTION_TOPIC {
+            return self.load_transactions(now, partition.partition, leader_epoch, records, out);
+        }
+        let mut effects = CoordinatorEffects::default();
+        self.groups.load(now, partition.partition, records, &mut effects);
+        self.apply_coordinator(now, effects, out);
+    }
+
+    /// Unloads the groups or transactions of a partition that this broker no longer leads.
+    pub(super) fn resign_coordinator(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        if &*partition.topic == TRANSACTION_TOPIC {
+            self.resign_transactions(now, partition.partition, out);
+        }
+        if &*partition.topic == OFFSETS_TOPIC {
+            let mut effects = CoordinatorEffects::default();
+            self.groups.resign(partition.partition, &mut effects);
+            self.apply_coordinator(now, effects, out);
+        }
+    }
+}

@@ -1,0 +1,298 @@
+//! A broker's disk: its log directories, how they fail, what a power loss destroys, and how slow it is.
+
+use super::replica::Role;
+use super::{Broker, BrokerState};
+use crate::effect::{Channel, Effects, Incoming, Reply};
+use crate::fact::Fact;
+use crate::log::Log;
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::{Request, Response};
+use crate::record::{DirectoryId, TopicId, TopicPartition};
+use crate::timer::BrokerTimer;
+use crate::sim::{MILLISECOND, Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// How long replicas wait for others that go in the same AssignReplicasToDirs request (`AssignmentsManagerDeadlineFunction`).
+const ASSIGN_PAUSE: Micros = 100 * MILLISECOND;
+
+/// A directory of `log.dirs`.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Directory {
+    pub name: Rc<str>,
+    /// The `directory.id` in its `meta.properties`.
+    pub id: DirectoryId,
+    pub online: bool,
+    /// Whether the controller knows that it has failed.
+    reported: bool,
+}
+
+/// What survives the process.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct Disk {
+    /// The logs, while no process has them open.
+    pub logs: SortedMap<TopicPartition, (TopicId, Log)>,
+    /// The `replication-offset-checkpoint`.
+    pub high_watermarks: SortedMap<TopicPartition, i64>,
+    /// The broker epoch that a clean shutdown stored, which proves that no records were lost (`CleanShutdownFileHandler`).
+    pub clean_shutdown_epoch: Option<i64>,
+    /// The first one has the metadata log.
+    pub directories: Vec<Directory>,
+    /// Time that each write takes.
+    pub latency: Micros,
+    formatted: u32,
+}
+
+impl Disk {
+    /// An empty disk with formatted log directories.
+    pub fn formatted(broker: i32, names: &[Rc<str>]) -> Disk {
+        let mut disk = Disk::default();
+        for name in names {
+            let id = disk.new_id(broker);
+            disk.directories.push(Directory { name: name.clone(), id, online: true, reported: false });
+        }
+        disk
+    }
+
+    fn new_id(&mut self, broker: i32) -> DirectoryId {
+        self.formatted += 1;
+        DirectoryId((u64::from(broker.unsigned_abs()) << 32) | u64::from(self.formatted))
+    }
+
+    /// Replaces the disk by an empty one, whose directories have new ids. Returns the partitions that lost records, with their log end and start.
+    pub fn replace(&mut self, broker: i32) -> Vec<(TopicPartition, i64, i64)> {
+        let lost = self.logs.iter().map(|(p, (_, log))| (p.clone(), log.end_offset(), log.start_offset()));
+        let lost = lost.filter(|(_, end, start)| end > start).collect();
+        let names: Vec<Rc<str>> = self.directories.iter().map(|d| d.name.clone()).collect();
+        let formatted = self.formatted;
+        *self = Disk { formatted, ..Disk::default() };
+        for name in names {
+            let id = self.new_id(broker);
+            self.directories.push(Directory { name, id, online: true, reported: false });
+        }
+        lost
+    }
+
+    /// Loses everything that was not flushed. With `keep`, only these partitions lose records, from their offset on.
+    /// Returns the partitions that lost records, with their log end before and after.
+    pub fn lose_power(&mut self, keep: Option<&[(TopicPartition, i64)]>) -> Vec<(TopicPartition, i64, i64)> {
+        let mut lost = Vec::new();
+        for (partition, (_, log)) in &mut self.logs {
+            let from = log.end_offset();
+            match keep {
+                None => log.lose_power(None),
+                Some(keep) => match keep.iter().find(|(p, _)| p == partition) {
+                    Some((_, records)) => log.lose_power(Some(*records)),
+                    None => continue,
+                },
+            }
+            if log.end_offset() < from {
+                lost.push((partition.clone(), from, log.end_offset()));
+            }
+        }
+        lost
+    }
+
+    /// Replaces failed directories by empty ones, as an administrator does before restarting the broker.
+    fn replace_failed(&mut self, broker: i32) {
+        for i in 0..self.directories.len() {
+            if !self.directories[i].online {
+                let id = self.new_id(broker);
+                let directory = &mut self.directories[i];
+                (directory.id, directory.online, directory.reported) = (id, true, false);
+            }
+        }
+    }
+
+    fn online_ids(&self) -> Rc<[DirectoryId]> {
+        self.directories.iter().filter(|d| d.online).map(|d| d.id).collect()
+    }
+
+    fn offline_ids(&self) -> Vec<DirectoryId> {
+        self.directories.iter().filter(|d| !d.online).map(|d| d.id).collect()
+    }
+}
+
+/// A write that waits for a slow disk.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) enum Write {
+    Request(Incoming),
+    Reply(Reply),
+}
+
+impl Broker {
+    pub(super) fn mount(&mut self) {
+        self.disk.replace_failed(self.id);
+    }
+
+    /// Loads the logs on the disk before the broker serves requests.
+    pub(super) fn load_logs(&mut self) {
+        for (_, (_, log)) in &mut self.disk.logs {
+            log.load();
+        }
+    }
+
+    /// The log directories for the registration.
+    pub(super) fn registered_directories(&self) -> Rc<[DirectoryId]> {
+        self.disk.online_ids()
+    }
+
+    /// The failed log directories for the next heartbeat.
+    pub(super) fn offline_directories(&self) -> Vec<DirectoryId> {
+        self.disk.offline_ids()
+    }
+
+    /// Notes that the controller has received a heartbeat with these failed directories.
+    pub(super) fn directories_reported(&mut self, reported: &[DirectoryId]) {
+        for directory in self.disk.directories.iter_mut().filter(|d| reported.contains(&d.id)) {
+            directory.reported = true;
+        }
+    }
+
+    /// The directory in the partition's registration if it is online here, or else the one with the fewest logs (`LogManager.nextLogDirs`).
+    pub(super) fn directory_for(&self, assigned: DirectoryId) -> DirectoryId {
+        let mut best: Option<(usize, DirectoryId)> = None;
+        for directory in self.disk.directories.iter().filter(|d| d.online) {
+            if directory.id == assigned || self.disk.directories.len() == 1 {
+                return directory.id;
+            }
+            let held = self.replicas.values().filter(|r| r.log.directory == directory.id).count();
+            let waiting = self.disk.logs.values().filter(|(_, log)| log.directory == directory.id).count();
+            if best.is_none_or(|(count, _)| held + waiting < count) {
+                best = Some((held + waiting, directory.id));
+            }
+        }
+        best.map_or(DirectoryId::UNASSIGNED, |(_, id)| id)
+    }
+
+    /// Fails a log directory (`ReplicaManager.handleLogDirFailure`). Returns false if the broker can't go on, because it was the last one or has
+    /// the metadata log.
+    pub fn lose_directory(&mut self, now: Micros, name: &str, out: &mut Effects) -> bool {
+        let Some(index) = self.disk.directories.iter().position(|d| *d.name == *name) else { return true };
+        let id = self.disk.directories[index].id;
+        self.disk.directories[index].online = false;
+        self.disk.clean_shutdown_epoch = None;
+        out.fact(Fact::DirectoryFailed { broker: self.id, directory: self.disk.directories[index].name.clone() });
+        self.disk.logs.retain(|_, (_, log)| log.directory != id);
+        let gone: Vec<TopicPartition> =
+            self.replicas.iter().filter(|(_, r)| r.log.directory == id).map(|(partition, _)| partition.clone()).collect();
+        for partition in gone {
+            let was_leader = self.replicas.get(&partition).is_some_and(|r| r.leader().is_some());
+            self.offline.push(partition.clone());
+            if let Some(replica) = self.replicas.get_mut(&partition) {
+                let (from, to) = (replica.log.end_offset(), replica.log.start_offset());
+                if from > to {
+                    out.fact(Fact::DataLost { partition: partition.clone(), from, to });
+                }
+                replica.role = Role::Follower { leader: NO_LEADER };
+            }
+            self.leadership_lost(now, &partition, was_leader, out);
+            self.replicas.remove(&partition);
+            self.disk.high_watermarks.remove(&partition);
+        }
+        let has_metadata_log = index == 0 && self.zk.is_none();
+        if has_metadata_log || self.disk.directories.iter().all(|d| !d.online) {
+            return false;
+        }
+        if self.zk.is_some() {
+            self.note_log_dir_failure(out);
+            return true;
+        }
+        if self.state != BrokerState::NotRunning && self.epoch >= 0 {
+            self.next_heartbeat(now, 0, out);
+        }
+        self.wake(now + self.settings.log_dir_failure_timeout, BrokerTimer::DirectoryFailure, out);
+        true
+    }
+
+    /// Stops the broker if it could not tell the controller in time about a failed directory (`BrokerLifecycleManager`).
+    pub(super) fn on_directory_deadline(&mut self, now: Micros, out: &mut Effects) {
+        if self.disk.directories.iter().any(|d| !d.online && !d.reported) {
+            self.stop(now, out);
+        }
+    }
+
+    /// Notes that a replica is not in the directory that the controller knows.
+    pub(super) fn note_unassigned(&mut self, partition: &TopicPartition) {
+        if !self.unassigned.contains(partition) {
+            self.unassigned.push(partition.clone());
+        }
+    }
+
+    /// Sets the timer for the next request about directories, if one is needed.
+    pub(super) fn schedule_assignment(&self, now: Micros, out: &mut Effects) {
+        if !self.unassigned.is_empty() {
+            self.wake(now + ASSIGN_PAUSE, BrokerTimer::AssignDirectories, out);
+        }
+    }
+
+    /// Tells the controller in which directories replicas are. Like `AssignmentsManager`, it sends one request at a time.
+    pub(super) fn assign_directories(&mut self, out: &mut Effects) {
+        if self.assigning || self.epoch < 0 || self.unassigned.is_empty() {
+            return;
+        }
+        // With the first metadata of the next controller, this is tried again.
+        let Some(controller) = self.controller() else { return };
+        let image = self.image.clone();
+        let mut replicas = Vec::new();
+        for partition in std::mem::take(&mut self.unassigned) {
+            let Some(replica) = self.replicas.get(&partition) else { continue };
+            let known = image.partition(&partition).map_or(DirectoryId::UNASSIGNED, |r| r.directory(self.id));
+            if known != replica.log.directory {
+                replicas.push((partition, replica.topic_id, replica.log.directory));
+            }
+        }
+        if replicas.is_empty() {
+            return;
+        }
+        self.assigning = true;
+        let request = Request::AssignReplicasToDirs { broker: self.identity(), replicas };
+        out.call(controller, Channel::Control, request, self.settings.controller_socket_timeout);
+    }
+
+    pub(super) fn on_assigned(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        self.assigning = false;
+        let Request::AssignReplicasToDirs { replicas, .. } = &*reply.request else { return };
+        if !matches!(reply.result, Ok(Response::AssignReplicasToDirs)) {
+            self.unassigned.extend(replicas.iter().map(|(partition, ..)| partition.clone()));
+        }
+        self.schedule_assignment(now, out);
+    }
+
+    /// Flushes the logs that have waited for `flush.ms` (`LogManager.flushDirtyLogs`).
+    pub(super) fn flush_dirty_logs(&mut self, now: Micros, out: &mut Effects) {
+        let partitions: Vec<TopicPartition> = self.replicas.keys().cloned().collect();
+        for partition in partitions {
+            let interval = self.log_config(&partition.topic).flush_interval;
+            let Some(replica) = self.replicas.get_mut(&partition) else { continue };
+            if now - replica.log.flushed_at >= interval {
+                replica.log.flush();
+                replica.log.flushed_at = now;
+            }
+        }
+        self.wake(now.saturating_add(self.settings.flush_scheduler_interval), BrokerTimer::Flush, out);
+    }
+
+    /// Delays a write if the disk is slow; otherwise returns it.
+    pub(super) fn wait_for_disk(&mut self, now: Micros, write: Write, out: &mut Effects) -> Option<Write> {
+        if self.disk.latency == 0 && self.writes.is_empty() {
+            return Some(write);
+        }
+        // A disk does one write after the other.
+        let free_at = self.writes.back().map_or(now, |(due, _)| *due);
+        let due = free_at + self.disk.latency;
+        self.writes.push_back((due, write));
+        self.wake(due, BrokerTimer::Write, out);
+        None
+    }
+
+    pub(super) fn finish_writes(&mut self, now: Micros, out: &mut Effects) {
+        while self.writes.front().is_some_and(|(due, _)| *due <= now) {
+            let Some((_, write)) = self.writes.pop_front() else { return };
+            match write {
+                Write::Request(incoming) => self.serve(now, incoming, out),
+                Write::Reply(reply) => self.on_fetched(now, &reply, out),
+            }
+        }
+    }
+}

@@ -1,0 +1,310 @@
+//! Fetch requests: reading for followers and consumers (`ReplicaManager.fetchMessages`), and waiting for more records (`DelayedFetch`).
+
+use super::Broker;
+use super::replica::Replica;
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::fetch_session::{CachedPartition, FetchSession};
+use crate::protocol::{BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, Request, Response};
+use crate::record::TopicPartition;
+use crate::sim::network::Ticket;
+use crate::sim::{Few, Micros};
+use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
+use std::rc::Rc;
+
+/// A fetch request that waits for records.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct DelayedFetch {
+    request: Rc<Request>,
+    pub(super) deadline: Micros,
+}
+
+impl DelayedFetch {
+    fn fetch(&self) -> Option<&FetchRequest> {
+        match &*self.request {
+            Request::Fetch(fetch) => Some(fetch),
+            _ => None,
+        }
+    }
+}
+
+impl Broker {
+    pub(super) fn on_fetch(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, out: &mut Effects) {
+        let Request::Fetch(fetch) = &*request else { return };
+        let mut session = self.take_session(ticket);
+        if let Err(error) = session.update(fetch) {
+            self.fetch_sessions.remove(&ticket.connection);
+            return out.answer(ticket, Response::Error(error));
+        }
+        let answer = match fetch.replica {
+            Some(follower) => self.read_for_follower(now, fetch, follower, &session, out),
+            None => self.read(fetch, &session),
+        };
+        if fetch.max_wait <= 0 || session.partitions().is_empty() || is_enough(fetch, &answer) {
+            session.note_answer(&answer);
+            out.answer(ticket, Response::Fetch(answer));
+        } else {
+            let deadline = now + fetch.max_wait;
+            self.fetches.insert(ticket, DelayedFetch { request, deadline });
+            self.wake_by(deadline, out);
+        }
+        self.fetch_sessions.insert(ticket.connection, session);
+    }
+
+    /// The session of a request's connection. Its entry stays, so that putting it back moves no other.
+    fn take_session(&mut self, ticket: Ticket) -> FetchSession {
+        self.fetch_sessions.get_mut(&ticket.connection).map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Reads for a follower, and takes note of what it has copied.
+    fn read_for_follower(
+        &mut self,
+        now: Micros,
+        fetch: &FetchRequest,
+        follower: BrokerEpoch,
+        session: &FetchSession,
+        out: &mut Effects,
+    ) -> Vec<FetchedPartition> {
+        let stale = self.image.brokers.get(&follower.id).is_some_and(|b| follower.epoch != -1 && b.epoch > follower.epoch);
+        let (mut answer, mut moved) = (Vec::new(), Few::new());
+        self.visit_replicas(session, |broker, cached, replica| {
+            let news = broker.news(fetch, cached, replica.as_deref());
+            let p = &cached.asked;
+            let replica = replica.filter(|_| news.as_ref().is_none_or(|news| news.error.is_none() && news.diverging.is_none()));
+            if let Some(replica) = replica {
+                let end = replica.log.end_offset();
+                if stale || !replica.note_fetch(now, follower, p.fetch_offset, p.log_start_offset, end) {
+                    let error = if stale { ErrorCode::NotLeaderOrFollower } else { ErrorCode::UnknownLeaderEpoch };
+                    answer.push(failed(&p.partition, error));
+                    return;
+                }
+                let in_sync = replica.leader().is_some_and(|l| l.isr.contains(&follower.id));
+                if !in_sync || replica.high_watermark != end {
+                    moved.push((&p.partition, in_sync));
+                }
+            }
+            answer.extend(news);
+        });
+        for (partition, in_sync) in moved {
+            if !in_sync {
+                self.expand_isr(partition, follower.id, out);
+            }
+            self.advance_high_watermark(now, partition, out);
+        }
+        self.send_alter_partition(now, out);
+        if !self.deletes.is_empty() {
+            self.check_deletes(out);
+        }
+        answer
+    }
+
+    /// Calls `visit` with each partition of a session and its replica here, if there is one. Both are in order, so that one walk along the
+    /// replicas finds them all. Searching for each would make a cluster with groups a tenth slower.
+    fn visit_replicas<'s>(
+        &mut self,
+        session: &'s FetchSession,
+        mut visit: impl FnMut(&mut Broker, &'s CachedPartition, Option<&mut Replica>),
+    ) {
+        let mut replicas = std::mem::take(&mut self.replicas);
+        let mut rest = replicas.iter_mut();
+        let mut next = rest.next();
+        for cached in session.partitions() {
+            let found = loop {
+                match next.as_ref().map(|(partition, _)| (*partition).cmp(&cached.asked.partition)) {
+                    Some(Ordering::Less) => next = rest.next(),
+                    Some(Ordering::Equal) => break std::mem::replace(&mut next, rest.next()),
+                    Some(Ordering::Greater) | None => break None,
+                }
+            };
+            visit(self, cached, found.map(|(_, replica)| replica));
+        }
+        self.replicas = replicas;
+    }
+
+    /// Reads all partitions of a session, without side effects. Those without news are left out.
+    fn read(&mut self, fetch: &FetchRequest, session: &FetchSession) -> Vec<FetchedPartition> {
+        let mut answer = Vec::new();
+        if fetch.replica.is_some() {
+            self.visit_replicas(session, |broker, cached, replica| answer.extend(broker.news(fetch, cached, replica.as_deref())));
+        } else {
+            let news = |cached: &CachedPartition| self.news(fetch, cached, self.replicas.get(&cached.asked.partition));
+            // Without a session the client rotates its partitions, so that each comes first at times.
+            match fetch.session_epoch {
+                0 => answer.extend(fetch.partitions.iter().filter_map(|asked| news(session.partition(&asked.partition)?))),
+                _ => answer.extend(session.partitions().iter().filter_map(news)),
+            }
+            limit(&mut answer, fetch.max_bytes);
+        }
+        answer
+    }
+
+    /// What a response has to say about a partition, if anything (`CachedPartition.maybeUpdateResponseData`).
+    #[inline(always)] // most partitions have none, and the call costs as much as finding that out
+    fn news(&self, fetch: &FetchRequest, cached: &CachedPartition, replica: Option<&Replica>) -> Option<FetchedPartition> {
+        let p = &cached.asked;
+        let Some(replica) = replica else { return Some(failed(&p.partition, self.missing_error(&p.partition))) };
+        let rack = fetch.rack.as_ref().filter(|_| self.settings.selects_replicas_by_rack);
+        let preferred_read_replica = rack.and_then(|rack| self.preferred_read_replica(replica, p.fetch_offset, rack));
+        let is_known = cached.knows(replica.high_watermark, replica.log.start_offset());
+        if is_known && preferred_read_replica.is_none() && !has_news(replica, fetch, p) {
+            return None;
+        }
+        let mut read = read(replica, fetch, p);
+        if read.error.is_none() && preferred_read_replica.is_some() {
+            read.preferred_read_replica = preferred_read_replica;
+            read.batches.clear();
+        }
+        Some(read)
+    }
+
+    /// The follower in the consumer's rack that has copied most, unless the leader stands there itself (`RackAwareReplicaSelector`).
+    fn preferred_read_replica(&self, replica: &Replica, fetch_offset: i64, rack: &Rc<str>) -> Option<i32> {
+        let leader = replica.leader().filter(|_| self.rack.as_ref() != Some(rack))?;
+        let in_rack = |id: &i32| self.image.brokers.get(id).is_some_and(|broker| !broker.fenced && broker.rack.as_ref() == Some(rack));
+        let followers = leader.followers.iter().filter(|(id, follower)| {
+            let has_it = (follower.log_start_offset..=follower.log_end_offset).contains(&fetch_offset);
+            has_it && leader.isr.contains(id) && in_rack(id)
+        });
+        followers.max_by_key(|(id, follower)| (follower.log_end_offset, follower.last_caught_up_at, **id)).map(|(id, _)| *id)
+    }
+
+    /// Completes the fetch requests that were waiting for a partition.
+    pub(super) fn complete_fetches(&mut self, partition: &TopicPartition, out: &mut Effects) {
+        let Some(replica) = self.replicas.get(partition) else { return };
+        let with_news = self.fetches.iter().filter(|(ticket, delayed)| {
+            let cached = self.fetch_sessions.get(&ticket.connection).and_then(|session| session.partition(partition));
+            cached.zip(delayed.fetch()).is_some_and(|(cached, fetch)| has_news(replica, fetch, &cached.asked))
+        });
+        for ticket in with_news.map(|(ticket, _)| *ticket).collect::<Few<_>>() {
+            self.try_fetch(ticket, false, out);
+        }
+    }
+
+    /// Answers a waiting fetch if there is enough, or if its time `is_up`. The follower's state was updated when the request arrived, and is
+    /// not updated again.
+    pub(super) fn try_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
+        let Some(request) = self.fetches.get(&ticket).map(|delayed| delayed.request.clone()) else { return };
+        let Request::Fetch(fetch) = &*request else { return };
+        let mut session = self.take_session(ticket);
+        let answer = self.read(fetch, &session);
+        if is_up || is_enough(fetch, &answer) {
+            self.fetches.remove(&ticket);
+            session.note_answer(&answer);
+            out.answer(ticket, Response::Fetch(answer));
+        }
+        self.fetch_sessions.insert(ticket.connection, session);
+    }
+}
+
+/// Cuts a response off at its limit. Its first batch always fits (`ReplicaManager.readFromLog`).
+fn limit(answer: &mut [FetchedPartition], max_bytes: i32) {
+    let mut bytes = 0;
+    for batches in answer.iter_mut().map(|p| &mut p.batches) {
+        let fitting = batches.iter().take_while(|batch| {
+            let is_first = bytes == 0;
+            bytes += i64::from(batch.size_bytes());
+            is_first || bytes <= i64::from(max_bytes)
+        });
+        let count = fitting.count();
+        batches.truncate(count);
+    }
+}
+
+/// Whether reading a partition could return anything. Cheaper than reading it.
+fn has_news(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> bool {
+    let log = &replica.log;
+    let as_usual = p.topic_id == replica.topic_id
+        && (p.current_leader_epoch == -1 || p.current_leader_epoch == replica.leader_epoch)
+        && (replica.leader().is_some() || fetch.replica.is_none())
+        && (p.last_fetched_epoch < 0 || log.epochs.latest_epoch() == Some(p.last_fetched_epoch))
+        && (log.start_offset()..=log.end_offset()).contains(&p.fetch_offset);
+    !as_usual || p.fetch_offset < bound(replica, fetch)
+}
+
+/// The offset up to which a fetch may read.
+fn bound(replica: &Replica, fetch: &FetchRequest) -> i64 {
+    match fetch.isolation {
+        Isolation::LogEnd => replica.log.end_offset(),
+        Isolation::HighWatermark => replica.high_watermark,
+        Isolation::LastStable => replica.last_stable_offset(),
+    }
+}
+
+/// Reads one partition, without side effects.
+fn read(replica: &Replica, fetch: &FetchRequest, p: &FetchPartition) -> FetchedPartition {
+    if p.topic_id != replica.topic_id {
+        return failed(&p.partition, ErrorCode::UnknownTopicId);
+    }
+    if p.current_leader_epoch >= 0 && p.current_leader_epoch < replica.leader_epoch {
+        return failed(&p.partition, ErrorCode::FencedLeaderEpoch);
+    }
+    if p.current_leader_epoch > replica.leader_epoch {
+        return failed(&p.partition, ErrorCode::UnknownLeaderEpoch);
+    }
+    // Consumers may read from followers (KIP-392).
+    if replica.leader().is_none() && fetch.replica.is_some() {
+        return failed(&p.partition, ErrorCode::NotLeaderOrFollower);
+    }
+    let log = &replica.log;
+    let mut answer = FetchedPartition {
+        partition: p.partition.clone(),
+        error: ErrorCode::None,
+        high_watermark: replica.high_watermark,
+        last_stable_offset: replica.last_stable_offset(),
+        log_start_offset: log.start_offset(),
+        diverging: None,
+        aborted: Vec::new(),
+        preferred_read_replica: None,
+        batches: Vec::new(),
+    };
+    if p.last_fetched_epoch >= 0 {
+        let (epoch, end) = log.epochs.end_offset_for(p.last_fetched_epoch, log.end_offset());
+        if epoch < 0 || p.fetch_offset < log.start_offset() {
+            return failed(&p.partition, ErrorCode::OffsetOutOfRange);
+        }
+        if epoch < p.last_fetched_epoch || end < p.fetch_offset {
+            answer.diverging = Some((epoch, end));
+            return answer;
+        }
+    }
+    if p.fetch_offset < log.start_offset() || p.fetch_offset > log.end_offset() {
+        return failed(&p.partition, ErrorCode::OffsetOutOfRange);
+    }
+    let bound = bound(replica, fetch);
+    if p.fetch_offset < bound {
+        answer.batches = log.read(p.fetch_offset, bound, fetch.partition_max_bytes);
+        if fetch.isolation == Isolation::LastStable
+            && let (Some(first), Some(last)) = (answer.batches.first(), answer.batches.last())
+        {
+            answer.aborted = log.producers.aborted(first.base_offset, last.next_offset());
+        }
+    }
+    answer
+}
+
+pub(super) fn failed(partition: &TopicPartition, error: ErrorCode) -> FetchedPartition {
+    FetchedPartition {
+        partition: partition.clone(),
+        error,
+        high_watermark: -1,
+        last_stable_offset: -1,
+        log_start_offset: -1,
+        diverging: None,
+        aborted: Vec::new(),
+        preferred_read_replica: None,
+        batches: Vec::new(),
+    }
+}
+
+/// Whether a response doesn't have to wait, because of its size, an error or a divergence.
+fn is_enough(fetch: &FetchRequest, answer: &[FetchedPartition]) -> bool {
+    let mut bytes = 0;
+    for p in answer {
+        if !p.error.is_none() || p.diverging.is_some() || p.preferred_read_replica.is_some() {
+            return true;
+        }
+        bytes += p.batches.iter().map(|b| b.size_bytes()).sum::<i32>();
+    }
+    bytes >= fetch.min_bytes.max(1)
+}

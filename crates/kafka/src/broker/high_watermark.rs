@@ -1,0 +1,29 @@
+//! Advances a partition's high watermark (Partition.maybeIncrementLeaderHW).
+
+use super::Broker;
+use crate::effect::Effects;
+use crate::fact::Fact;
+use crate::record::{TopicPartition, is_internal};
+use crate::sim::Micros;
+
+impl Broker {
+    /// Advances it as far as every in-sync replica has the log, if this broker leads the partition, and completes the requests waiting for it.
+    pub(super) fn advance_high_watermark(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        let Some(replica) = self.replicas.get(partition).filter(|r| r.high_watermark < r.log.end_offset()) else { return };
+        let Some(to) = replica.next_high_watermark(now, self.settings.replica_lag_time_max, &*self.image) else { return };
+        let gated = self.settings.min_isr_gates_high_watermark;
+        let min_isr = if gated { self.log_config(&partition.topic).min_insync_replicas } else { 0 };
+        let Some(replica) = self.replicas.get_mut(partition) else { return };
+        if replica.leader().is_none_or(|leader| leader.isr.len() < replica.effective_min_isr(min_isr)) {
+            return;
+        }
+        let from = std::mem::replace(&mut replica.high_watermark, to);
+        replica.log.producers.note_high_watermark(to);
+        if !is_internal(&partition.topic) {
+            out.fact(Fact::HighWatermarkAdvanced { partition: partition.clone(), from, to });
+        }
+        self.check_produces(now, partition, out);
+        self.complete_fetches(partition, out);
+        self.complete_share_fetches(now, partition, out);
+    }
+}

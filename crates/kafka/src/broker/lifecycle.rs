@@ -1,0 +1,185 @@
+//! Registration, heartbeats, fencing and controlled shutdown (`BrokerLifecycleManager`).
+
+use super::{Broker, BrokerState};
+use crate::effect::{Channel, Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::protocol::{Broken, BrokerRegistrationRequest, Request, Response};
+use crate::timer::BrokerTimer;
+use crate::sim::{MILLISECOND, Micros, SECOND};
+
+/// The default of `log.flush.scheduler.interval.ms`, which means never.
+const FOREVER: Micros = i64::MAX / 8;
+// Time between heartbeats while the broker catches up, and while it waits to be allowed to stop.
+const STARTING_PAUSE: Micros = 10 * MILLISECOND;
+const STOPPING_PAUSE: Micros = 50 * MILLISECOND;
+/// Time before a broker looks for the active controller again (`NodeToControllerChannelManager`).
+pub(super) const LOOK_FOR_CONTROLLER: Micros = 100 * MILLISECOND;
+/// How long a broker waits to be allowed to stop (`BrokerServer.shutdown`).
+const SHUTDOWN_LIMIT: Micros = 300 * SECOND;
+
+impl Broker {
+    /// Starts the process with what is on the disk.
+    pub fn start(&mut self, now: Micros, out: &mut Effects) {
+        self.state = BrokerState::Starting;
+        self.incarnation += 1;
+        self.lifecycle += 1;
+        out.fact(Fact::Started);
+        self.mount();
+        if self.zk.is_some() {
+            self.publishing = true;
+            self.load_logs();
+            self.start_zk(now, out);
+        } else {
+            self.register(now, out);
+            self.fetch_metadata(out);
+            self.wake(now + self.settings.initial_registration_timeout, BrokerTimer::RegistrationDeadline, out);
+        }
+        self.wake(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
+        self.wake(now + self.settings.replica_lag_time_max / 2, BrokerTimer::IsrCheck, out);
+        if self.settings.flush_scheduler_interval < FOREVER {
+            self.wake(now + self.settings.initial_task_delay, BrokerTimer::Flush, out);
+        }
+        self.wake(now + self.settings.initial_task_delay, BrokerTimer::Retention, out);
+        if let Some(backoff) = self.settings.cleaner_backoff {
+            self.wake(now + backoff, BrokerTimer::Cleaner, out);
+        }
+    }
+
+    /// Ends the process if no controller has registered it in time (`RegistrationTimeoutEvent`).
+    pub(super) fn on_registration_deadline(&mut self, out: &mut Effects) {
+        if self.epoch < 0 {
+            out.fact(Fact::RegistrationTimedOut { broker: self.id });
+            out.exit();
+        }
+    }
+
+    /// Begins a controlled shutdown. A broker that is not running yet just stops.
+    pub fn stop(&mut self, now: Micros, out: &mut Effects) {
+        match self.state {
+            BrokerState::NotRunning => {}
+            BrokerState::ControlledShutdown if self.zk.is_some() => {}
+            BrokerState::Running if self.settings.controlled_shutdown_enable && self.zk.is_some() => self.begin_zk_shutdown(now, out),
+            BrokerState::Running if self.settings.controlled_shutdown_enable => {
+                self.state = BrokerState::ControlledShutdown;
+                self.next_heartbeat(now, 0, out);
+                self.wake(now + SHUTDOWN_LIMIT, BrokerTimer::ShutdownDeadline, out);
+            }
+            _ => self.shut_down(now, out),
+        }
+    }
+
+    /// Stops without the controller's permission, which took too long.
+    pub(super) fn on_shutdown_deadline(&mut self, now: Micros, out: &mut Effects) {
+        if self.state == BrokerState::ControlledShutdown {
+            self.shut_down(now, out);
+        }
+    }
+
+    pub(super) fn shut_down(&mut self, now: Micros, out: &mut Effects) {
+        self.end_all_share_sessions(now, out);
+        self.checkpoint_high_watermarks();
+        for (_, replica) in &mut self.replicas {
+            replica.log.close();
+        }
+        // It only counts as proof of a clean shutdown if every directory has it.
+        let whole = self.disk.directories.iter().all(|d| d.online);
+        self.disk.clean_shutdown_epoch = whole.then_some(self.epoch);
+        if self.zk.is_some() {
+            self.close_zk(out);
+        } else {
+            out.exit();
+        }
+    }
+
+    fn register(&mut self, now: Micros, out: &mut Effects) {
+        let Some(controller) = self.controller() else {
+            self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            return;
+        };
+        let request = BrokerRegistrationRequest {
+            broker: self.id,
+            incarnation: self.incarnation,
+            rack: self.rack.clone(),
+            previous_epoch: self.disk.clean_shutdown_epoch.unwrap_or(-1),
+            directories: self.registered_directories(),
+        };
+        out.call(controller, Channel::Heartbeat, Request::BrokerRegistration(request), self.settings.heartbeat_timeout);
+    }
+
+    pub(super) fn on_registered(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        match &reply.result {
+            Ok(Response::BrokerRegistration { epoch }) => {
+                self.epoch = *epoch;
+                self.disk.clean_shutdown_epoch = None;
+                self.next_heartbeat(now, 0, out);
+            }
+            Ok(Response::Error(ErrorCode::NotController)) | Err(Broken::Unreachable | Broken::Disconnected) => {
+                self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            }
+            _ => self.next_heartbeat(now, self.settings.heartbeat_interval, out),
+        }
+    }
+
+    pub(super) fn next_heartbeat(&mut self, now: Micros, pause: Micros, out: &mut Effects) {
+        self.lifecycle += 1;
+        self.wake(now + pause, BrokerTimer::Lifecycle(self.lifecycle), out);
+    }
+
+    pub(super) fn on_lifecycle_timer(&mut self, now: Micros, out: &mut Effects) {
+        if self.epoch < 0 {
+            self.register(now, out);
+            return;
+        }
+        let Some(controller) = self.controller() else {
+            self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            return;
+        };
+        let request = Request::BrokerHeartbeat {
+            broker: self.identity(),
+            metadata_offset: self.image.end_offset - 1,
+            want_fence: !self.publishing,
+            want_shut_down: self.state == BrokerState::ControlledShutdown,
+            offline_directories: self.offline_directories(),
+        };
+        out.call(controller, Channel::Heartbeat, request, self.settings.heartbeat_timeout);
+    }
+
+    pub(super) fn on_heartbeat_answer(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        match &reply.result {
+            Ok(Response::BrokerHeartbeat { is_caught_up, is_fenced, should_shut_down }) => {
+                self.fenced = *is_fenced;
+                if let Request::BrokerHeartbeat { offline_directories, .. } = &*reply.request {
+                    self.directories_reported(offline_directories);
+                }
+                if *should_shut_down {
+                    self.shut_down(now, out);
+                    return;
+                }
+                let mut pause = self.settings.heartbeat_interval;
+                if self.state == BrokerState::ControlledShutdown {
+                    pause = STOPPING_PAUSE;
+                } else if self.state == BrokerState::Starting {
+                    if !self.caught_up && *is_caught_up {
+                        // The logs are loaded while the broker is still fenced. Its next heartbeat asks to be unfenced.
+                        self.caught_up = true;
+                        self.publish_all(now, out);
+                        pause = 0;
+                    } else if !self.caught_up {
+                        pause = STARTING_PAUSE;
+                    } else if !*is_fenced {
+                        self.state = BrokerState::Running;
+                        out.fact(Fact::BrokerRunning { broker: self.id });
+                    } else {
+                        pause = STARTING_PAUSE;
+                    }
+                }
+                self.next_heartbeat(now, pause, out);
+            }
+            Ok(Response::Error(ErrorCode::NotController)) | Err(Broken::Unreachable | Broken::Disconnected) => {
+                self.next_heartbeat(now, LOOK_FOR_CONTROLLER, out);
+            }
+            _ => self.next_heartbeat(now, self.settings.heartbeat_interval, out),
+        }
+    }
+}

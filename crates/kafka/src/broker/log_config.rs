@@ -1,0 +1,96 @@
+//! The configuration of a topic's logs (`LogConfig`), cached until some configuration changes.
+
+use super::Broker;
+use crate::config::{self, Config, Scope};
+use crate::log::FlushPolicy;
+use crate::log::cleaner::Compaction;
+use crate::log::retention::Retention;
+use crate::metadata::{ConfigResource, ConfigurationsImage};
+use crate::record::{Topic, compare_topics};
+use crate::sim::{Micros, SortedMap};
+use std::hash::{Hash, Hasher};
+use std::rc::Rc;
+
+/// Values come from the topic, or else from the dynamic configuration of brokers, or else from `server.properties`.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct LogConfig {
+    pub(super) min_insync_replicas: i32,
+    pub(super) max_message_bytes: i32,
+    /// When appending flushes the log.
+    pub(super) flush: FlushPolicy,
+    /// `flush.ms`, after which the log flusher does.
+    pub(super) flush_interval: Micros,
+    pub(super) retention: Retention,
+    /// If `cleanup.policy` contains `compact`.
+    pub(super) compaction: Option<Compaction>,
+}
+
+/// The configurations read so far, and the image they were read from.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LogConfigs {
+    of: Rc<ConfigurationsImage>,
+    topics: SortedMap<Topic, LogConfig>,
+}
+
+/// Whatever was read can be read again: it makes no difference to the state.
+impl Hash for LogConfigs {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl Broker {
+    pub(super) fn log_config(&mut self, topic: &Topic) -> LogConfig {
+        if !Rc::ptr_eq(&self.log_configs.of, &self.image.configs) {
+            self.log_configs = LogConfigs { of: self.image.configs.clone(), topics: SortedMap::new() };
+        }
+        if let Some(config) = self.log_configs.topics.get_by(|known| compare_topics(known, topic)) {
+            return *config;
+        }
+        let config = self.read_log_config(topic);
+        self.log_configs.topics.insert(topic.clone(), config);
+        config
+    }
+
+    fn read_log_config(&self, topic: &Topic) -> LogConfig {
+        let mut config = (*self.settings.topic_defaults).clone();
+        for key in config::keys(Scope::Topic) {
+            let dynamic = key.synonym.and_then(|synonym| self.image.broker_config(self.id, synonym));
+            config.set.extend(dynamic.map(|value| (Rc::from(key.name), value.clone())));
+        }
+        let own = self.image.configs.get(&ConfigResource::Topic(topic.clone()));
+        config.set.extend(own.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));
+        LogConfig::new(&config)
+    }
+}
+
+impl LogConfig {
+    fn new(config: &Config) -> LogConfig {
+        let policy = config.list("cleanup.policy");
+        let compaction = Compaction {
+            min_cleanable_dirty_ratio: config.millionths("min.cleanable.dirty.ratio"),
+            min_lag_ms: config.long("min.compaction.lag.ms"),
+            max_lag_ms: config.long("max.compaction.lag.ms"),
+            delete_retention_ms: config.long("delete.retention.ms"),
+        };
+        LogConfig {
+            min_insync_replicas: config.int("min.insync.replicas"),
+            max_message_bytes: config.int("max.message.bytes"),
+            flush: FlushPolicy {
+                messages: config.long("flush.messages"),
+                segment_bytes: config.long("segment.bytes"),
+                segment_ms: config.long("segment.ms"),
+            },
+            flush_interval: config.micros("flush.ms"),
+            retention: Retention {
+                delete: policy.contains(&"delete"),
+                bytes: config.long("retention.bytes"),
+                ms: config.long("retention.ms"),
+            },
+            compaction: policy.contains(&"compact").then_some(compaction),
+        }
+    }
+
+    /// Whether an administrator may delete records: not while only compaction removes them (`Partition.deleteRecordsOnLeader`).
+    pub(super) fn allows_delete_records(&self) -> bool {
+        self.retention.delete || self.compaction.is_none()
+    }
+}

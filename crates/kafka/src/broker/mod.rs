@@ -1,0 +1,295 @@
+//! A broker: its process and its disk. Requests, replies and timers are passed on to the files beside this one.
+
+mod apis;
+mod cleanup;
+mod coordinator;
+mod disk;
+pub use disk::{Directory, Disk};
+mod fetch;
+mod fetcher;
+mod high_watermark;
+mod isr;
+mod lifecycle;
+mod log_config;
+mod metadata;
+mod produce;
+mod refuse;
+pub mod replica;
+pub mod settings;
+pub mod share;
+mod transactions;
+pub mod truncation;
+pub mod zk;
+
+use crate::effect::{CallId, Effects};
+use crate::fetch_session::FetchSession;
+use crate::group::coordinator::GroupCoordinator;
+use crate::log::Log;
+use crate::metadata::MetadataImage;
+use crate::protocol::{BrokerEpoch, QuorumLeader, Request};
+use crate::record::{Topic, TopicPartition};
+use crate::timer::{Alarm, BrokerTimer, Timer};
+use crate::transaction::coordinator::TransactionCoordinator;
+use crate::sim::network::Ticket;
+use crate::sim::{Micros, NodeId, SortedMap};
+use fetch::DelayedFetch;
+use fetcher::Fetcher;
+use log_config::LogConfigs;
+use produce::DelayedProduce;
+use replica::Replica;
+use serde::{Deserialize, Serialize};
+use settings::BrokerSettings;
+use share::Share;
+use std::collections::{BTreeSet, VecDeque};
+use std::rc::Rc;
+use zk::ZkClient;
+
+/// The state of a broker's process (`BrokerState`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum BrokerState {
+    NotRunning,
+    /// Registering, or catching up with the metadata log.
+    Starting,
+    Running,
+    /// Handing its leaderships over before it stops.
+    ControlledShutdown,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Forwarded {
+    ticket: Ticket,
+    deadline: Micros,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Broker {
+    pub id: i32,
+    pub rack: Option<Rc<str>>,
+    pub settings: BrokerSettings,
+    pub state: BrokerState,
+    /// Counts the starts of its process.
+    pub incarnation: u64,
+    /// The epoch of its registration, or -1.
+    pub epoch: i64,
+    /// The metadata log up to the offset it has read.
+    pub image: Rc<MetadataImage>,
+    pub disk: Disk,
+    /// Its replicas while the process runs; otherwise their logs are on the disk.
+    pub replicas: SortedMap<TopicPartition, Replica>,
+    pub groups: GroupCoordinator,
+    pub transactions: TransactionCoordinator,
+    /// Its part in share groups.
+    pub share: Box<Share>,
+    /// Whether the controller's last heartbeat response said that it is fenced.
+    pub fenced: bool,
+    /// Its part in ZooKeeper mode; `None` in KRaft.
+    pub zk: Option<Box<ZkClient>>,
+    /// The leader of the controllers' quorum, as far as it knows.
+    pub quorum: QuorumLeader,
+    /// All controllers, and which of them to ask for metadata while the leader is unknown or silent.
+    controllers: Vec<NodeId>,
+    bootstrap: usize,
+    leader_is_silent: bool,
+    lifecycle: u32,
+    caught_up: bool,
+    publishing: bool,
+    #[serde(skip)]
+    log_configs: LogConfigs,
+    fetchers: SortedMap<i32, Fetcher>,
+    fetches: SortedMap<Ticket, DelayedFetch>,
+    /// By connection: after a failure, a client opens a new connection and begins a new session.
+    fetch_sessions: SortedMap<u64, FetchSession>,
+    requests_due: Alarm,
+    produces: SortedMap<Ticket, DelayedProduce>,
+    deletes: Vec<cleanup::DelayedDelete>,
+    alter_in_flight: bool,
+    /// Whether a timer will send the next AlterPartition.
+    alter_waits: bool,
+    /// Whether an ISR change may be waiting to be sent.
+    wants_alter: bool,
+    forwarded: SortedMap<CallId, Forwarded>,
+    waiting_forwards: Vec<(Forwarded, Rc<Request>)>,
+    forward_is_armed: bool,
+    coordinator_waits: VecDeque<coordinator::Wait>,
+    transactional: transactions::Waiting,
+    producer_ids: std::ops::Range<i64>,
+    wants_producer_id: Vec<Ticket>,
+    auto_creating: BTreeSet<Topic>,
+    /// Partitions whose log directory has failed (KAFKA_STORAGE_ERROR).
+    offline: Vec<TopicPartition>,
+    /// Replicas that it won't fetch once it has them, until their leader changes.
+    given_up: BTreeSet<TopicPartition>,
+    /// Replicas in a log directory that the controller doesn't know yet.
+    unassigned: Vec<TopicPartition>,
+    assigning: bool,
+    /// Writes to a slow disk, and when each is done.
+    writes: VecDeque<(Micros, disk::Write)>,
+}
+
+impl Broker {
+    /// Creates a broker that has never run.
+    pub fn new(id: i32, rack: Option<Rc<str>>, settings: BrokerSettings, controllers: Vec<NodeId>) -> Broker {
+        let groups = GroupCoordinator::new(settings.groups.clone());
+        let transactions = TransactionCoordinator::new(settings.transactions.clone());
+        let zk = settings.zk.clone().map(|zk| Box::new(ZkClient::new(zk)));
+        let disk = Disk::formatted(id, &settings.log_dirs);
+        // A single controller is always the leader.
+        let leader = if let [only] = controllers[..] { Some(only.0) } else { None };
+        Broker {
+            id,
+            rack,
+            settings,
+            state: BrokerState::NotRunning,
+            incarnation: 0,
+            epoch: -1,
+            image: Rc::default(),
+            disk,
+            replicas: SortedMap::new(),
+            groups,
+            transactions,
+            share: Box::default(),
+            fenced: true,
+            zk,
+            quorum: QuorumLeader { epoch: -1, leader },
+            controllers,
+            bootstrap: 0,
+            leader_is_silent: false,
+            lifecycle: 0,
+            caught_up: false,
+            publishing: false,
+            log_configs: LogConfigs::default(),
+            fetchers: SortedMap::new(),
+            fetches: SortedMap::new(),
+            fetch_sessions: SortedMap::new(),
+            requests_due: Alarm::default(),
+            produces: SortedMap::new(),
+            deletes: Vec::new(),
+            alter_in_flight: false,
+            alter_waits: false,
+            wants_alter: false,
+            forwarded: SortedMap::new(),
+            waiting_forwards: Vec::new(),
+            forward_is_armed: false,
+            coordinator_waits: VecDeque::new(),
+            transactional: transactions::Waiting::default(),
+            producer_ids: 0..0,
+            wants_producer_id: Vec::new(),
+            auto_creating: BTreeSet::new(),
+            offline: Vec::new(),
+            given_up: BTreeSet::new(),
+            unassigned: Vec::new(),
+            assigning: false,
+            writes: VecDeque::new(),
+        }
+    }
+
+    /// Changes its `server.properties` while it is stopped.
+    pub fn reconfigure(&mut self, settings: BrokerSettings) {
+        self.zk = settings.zk.clone().map(|zk| Box::new(ZkClient::new(zk)));
+        self.settings = settings;
+        self.log_configs = LogConfigs::default();
+    }
+
+    pub fn identity(&self) -> BrokerEpoch {
+        BrokerEpoch { id: self.id, epoch: self.epoch }
+    }
+
+    /// A partition's log, whether the process has it or only the disk.
+    pub fn logs_mut(&mut self) -> impl Iterator<Item = &mut Log> {
+        let open = self.replicas.iter_mut().map(|(_, replica)| &mut replica.log);
+        open.chain(self.disk.logs.iter_mut().map(|(_, (_, log))| log))
+    }
+
+    pub fn log(&self, partition: &TopicPartition) -> Option<&Log> {
+        self.replicas.get(partition).map(|r| &r.log).or_else(|| self.disk.logs.get(partition).map(|(_, log)| log))
+    }
+
+    /// Ends the process at once. Its memory is lost, but the disk and the page cache stay.
+    pub fn crash(&mut self) {
+        for (partition, replica) in std::mem::take(&mut self.replicas) {
+            self.disk.logs.insert(partition, (replica.topic_id, replica.log));
+        }
+        let mut cold = Broker::new(self.id, self.rack.clone(), self.settings.clone(), std::mem::take(&mut self.controllers));
+        cold.disk = std::mem::take(&mut self.disk);
+        cold.incarnation = self.incarnation;
+        *self = cold;
+    }
+
+    pub fn on_timer(&mut self, now: Micros, timer: BrokerTimer, out: &mut Effects) {
+        if self.state == BrokerState::NotRunning {
+            return;
+        }
+        match timer {
+            BrokerTimer::Lifecycle(number) => {
+                if number == self.lifecycle {
+                    self.on_lifecycle_timer(now, out);
+                }
+            }
+            BrokerTimer::RegistrationDeadline => self.on_registration_deadline(out),
+            BrokerTimer::ShutdownDeadline => self.on_shutdown_deadline(now, out),
+            BrokerTimer::Metadata => self.fetch_metadata(out),
+            BrokerTimer::Fetcher(leader) => self.run_fetcher(now, leader, out),
+            BrokerTimer::RequestsDue => {
+                self.requests_due.fired(now);
+                let mut due: Vec<_> = self.deadlines().filter(|(at, _)| *at <= now).collect();
+                due.sort();
+                for (_, ticket) in due {
+                    self.expire_produce(now, ticket, out);
+                    self.try_fetch(ticket, true, out);
+                }
+                if let Some((next, _)) = self.deadlines().min() {
+                    self.wake_by(next, out);
+                }
+            }
+            BrokerTimer::IsrCheck => self.check_isrs(now, out),
+            BrokerTimer::HighWatermarkCheckpoint => {
+                self.checkpoint_high_watermarks();
+                self.wake(now + self.settings.high_watermark_checkpoint_interval, BrokerTimer::HighWatermarkCheckpoint, out);
+            }
+            BrokerTimer::AlterPartition => self.on_alter_timer(now, out),
+            BrokerTimer::Write => self.finish_writes(now, out),
+            BrokerTimer::Flush => self.flush_dirty_logs(now, out),
+            BrokerTimer::Retention => self.check_retention(now, out),
+            BrokerTimer::Cleaner => self.run_cleaner(now, out),
+            BrokerTimer::DirectoryFailure => self.on_directory_deadline(now, out),
+            BrokerTimer::AssignDirectories => self.assign_directories(out),
+            BrokerTimer::Forward => {
+                self.forward_is_armed = false;
+                self.retry_waiting(now, out);
+            }
+            BrokerTimer::Group(timer) => self.on_group_timer(now, timer, out),
+            BrokerTimer::Transaction(timer) => self.on_transaction_timer(now, timer, out),
+            BrokerTimer::Share => self.on_share_timer(now, out),
+            BrokerTimer::Zk(timer) => self.on_zk_timer(now, timer, out),
+        }
+    }
+
+    /// A client has closed its connection, or died.
+    pub fn on_closed(&mut self, now: Micros, connection: u64, out: &mut Effects) {
+        self.fetch_sessions.remove(&connection);
+        self.end_share_sessions(now, connection, out);
+    }
+
+    fn wake(&self, at: Micros, timer: BrokerTimer, out: &mut Effects) {
+        out.wake(at, Timer::Broker(timer));
+    }
+
+    /// The requests that wait, and until when.
+    fn deadlines(&self) -> impl Iterator<Item = (Micros, Ticket)> {
+        let fetches = self.fetches.iter().map(|(ticket, fetch)| (fetch.deadline, *ticket));
+        fetches.chain(self.produces.iter().map(|(ticket, produce)| (produce.deadline, *ticket)))
+    }
+
+    /// Most requests are answered before their deadline, so all of them share one timer.
+    fn wake_by(&mut self, deadline: Micros, out: &mut Effects) {
+        if self.requests_due.set(deadline) {
+            self.wake(deadline, BrokerTimer::RequestsDue, out);
+        }
+    }
+
+    /// The active controller, as far as this broker knows.
+    fn controller(&self) -> Option<NodeId> {
+        let known = self.zk.as_ref().map_or(self.quorum.leader, |zk| Some(zk.controller_id).filter(|id| *id >= 0));
+        known.map(NodeId)
+    }
+}

@@ -1,0 +1,238 @@
+//! Produce requests: appending to the log (`ReplicaManager.appendRecords`), and waiting until the records are committed (`DelayedProduce`).
+
+use super::Broker;
+use crate::effect::{Effects, Incoming};
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::log::producer_state::AppendCheck;
+use crate::protocol::transaction::TransactionResponse;
+use crate::protocol::{LeaderIdAndEpoch, ProducedPartition, Request, Response};
+use crate::record::{BatchKind, RecordBatch, Records, Topic, TopicId, TopicPartition, is_internal};
+use crate::sim::network::Ticket;
+use crate::sim::{Few, Micros, NodeId};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The state of one partition in a produce request.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Status {
+    partition: TopicPartition,
+    error: ErrorCode,
+    base_offset: i64,
+    /// Waits until the high watermark reaches this offset.
+    required: Option<i64>,
+}
+
+impl Status {
+    /// What became of an append. A refused one waits for nothing.
+    pub(super) fn new(partition: &TopicPartition, done: Result<Appended, ErrorCode>, all: bool) -> Status {
+        let partition = partition.clone();
+        match done {
+            Ok(Appended { base_offset, last_offset }) => {
+                Status { partition, error: ErrorCode::None, base_offset, required: all.then_some(last_offset + 1) }
+            }
+            Err(error) => Status { partition, error, base_offset: -1, required: None },
+        }
+    }
+}
+
+/// A produce request with acks=all, or one for markers, that waits for the high watermark.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct DelayedProduce {
+    pub(super) statuses: Vec<Status>,
+    pub(super) deadline: Micros,
+    /// Whether it is WriteTxnMarkers.
+    pub(super) markers: bool,
+}
+
+/// A batch that was appended, or that the log already has.
+pub(super) struct Appended {
+    pub(super) base_offset: i64,
+    pub(super) last_offset: i64,
+}
+
+impl Broker {
+    pub(super) fn on_produce(&mut self, now: Micros, incoming: &Incoming, refused: &[(TopicPartition, ErrorCode)], out: &mut Effects) {
+        let Request::Produce { acks, timeout, topic_ids, batches, .. } = &*incoming.request else { return };
+        let (ticket, acks, timeout) = (incoming.ticket, *acks, *timeout);
+        let mut statuses = Vec::with_capacity(batches.len());
+        for (partition, batch) in batches {
+            let done = if !(-1..=1).contains(&acks) {
+                Err(ErrorCode::InvalidRequiredAcks)
+            } else if is_internal(&partition.topic) {
+                Err(ErrorCode::InvalidTopicException)
+            } else if topic_ids.get(&partition.topic).is_some_and(|id| !self.knows_topic(&partition.topic, *id)) {
+                Err(ErrorCode::UnknownTopicId)
+            } else if let Some((_, error)) = refused.iter().find(|(of, _)| of == partition) {
+                Err(*error)
+            } else {
+                self.append(partition, batch, acks == -1, Some(incoming.from), out)
+            };
+            if let Err(error) = done {
+                out.fact(Fact::ProduceRefused { partition: partition.clone(), error });
+            }
+            statuses.push(Status::new(partition, done, acks == -1));
+        }
+        if acks == 0 {
+            out.hang_up(ticket, statuses.iter().any(|s| s.error != ErrorCode::None));
+        } else {
+            self.await_produce(ticket, DelayedProduce { statuses, deadline: now + timeout, markers: false }, out);
+        }
+        for (partition, _) in batches {
+            self.advance_high_watermark(now, partition, out);
+            self.complete_fetches(partition, out);
+        }
+    }
+
+    /// Whether there is a topic with this name and id. In ZooKeeper mode, producers send only names.
+    fn knows_topic(&self, topic: &Topic, id: TopicId) -> bool {
+        self.zk.is_some() || self.image.topics.get(topic).is_some_and(|known| known.id == id)
+    }
+
+    /// Answers once all appends are committed, or the deadline has passed.
+    pub(super) fn await_produce(&mut self, ticket: Ticket, delayed: DelayedProduce, out: &mut Effects) {
+        for status in delayed.statuses.iter().filter(|s| s.required.is_some()) {
+            if let Some(replica) = self.replicas.get_mut(&status.partition) {
+                let waiting = &mut replica.waiting_produces;
+                waiting.insert(waiting.partition_point(|earlier| *earlier < ticket), ticket);
+            }
+        }
+        let deadline = delayed.deadline;
+        if !self.try_produce(ticket, delayed, out) {
+            self.wake_by(deadline, out);
+        }
+    }
+
+    /// Appends a batch to a partition that this broker leads. With `all`, the ISR must have at least `min.insync.replicas` members. A `client`
+    /// has sent it, unless the broker writes it itself.
+    pub(super) fn append(
+        &mut self,
+        partition: &TopicPartition,
+        batch: &RecordBatch,
+        all: bool,
+        client: Option<NodeId>,
+        out: &mut Effects,
+    ) -> Result<Appended, ErrorCode> {
+        let config = self.log_config(&partition.topic);
+        let Some(replica) = self.replicas.get_mut(partition) else { return Err(self.missing_error(partition)) };
+        let min = replica.effective_min_isr(config.min_insync_replicas);
+        let leader = replica.leader().ok_or(ErrorCode::NotLeaderOrFollower)?;
+        if all && leader.isr.len() < min {
+            return Err(ErrorCode::NotEnoughReplicas);
+        }
+        if batch.size_bytes() > config.max_message_bytes {
+            return Err(ErrorCode::MessageTooLarge);
+        }
+        let is_marker = matches!(batch.kind, BatchKind::Commit | BatchKind::Abort);
+        if config.compaction.is_some() && !is_marker && batch.lacks_key() {
+            return Err(ErrorCode::InvalidRecord);
+        }
+        match replica.log.producers.check(batch) {
+            AppendCheck::Append => {}
+            AppendCheck::Duplicate { base_offset, last_offset } => {
+                out.fact(Fact::DuplicateFound { partition: partition.clone(), base_offset });
+                return Ok(Appended { base_offset, last_offset });
+            }
+            AppendCheck::Refused(error) => return Err(error),
+        }
+        let base_offset = replica.log.end_offset();
+        let last_offset = base_offset + (batch.last_offset - batch.base_offset);
+        let leader_epoch = replica.leader_epoch;
+        let written = RecordBatch { base_offset, last_offset, leader_epoch, ..batch.clone() };
+        replica.log.append_and_flush(Rc::new(written), config.flush);
+        if !is_internal(&partition.topic) {
+            let ids: Few<_> = batch.records.simulated().iter().filter_map(|(_, r)| r.id).collect();
+            let (records, client) = (ids[..].into(), client.filter(|_| matches!(batch.records, Records::Sent(_))));
+            let partition = partition.clone();
+            out.fact(match batch.kind {
+                BatchKind::Commit | BatchKind::Abort => {
+                    Fact::MarkerAppended { partition, offset: base_offset, leader_epoch, commit: batch.kind == BatchKind::Commit }
+                }
+                _ => Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client },
+            });
+        }
+        Ok(Appended { base_offset, last_offset })
+    }
+
+    /// Why a partition has no replica here: its directory failed, another broker hosts it, or it doesn't exist.
+    pub(super) fn missing_error(&self, partition: &TopicPartition) -> ErrorCode {
+        if self.offline.contains(partition) {
+            return ErrorCode::KafkaStorageError;
+        }
+        if self.image.partition(partition).is_some() { ErrorCode::NotLeaderOrFollower } else { ErrorCode::UnknownTopicOrPartition }
+    }
+
+    /// Completes the produce requests that were waiting for a partition.
+    pub(super) fn check_produces(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        for ticket in self.replicas.get(partition).map(|replica| Few::from_slice(&replica.waiting_produces)).unwrap_or_default() {
+            if let Some(delayed) = self.produces.remove(&ticket) {
+                self.try_produce(ticket, delayed, out);
+            }
+        }
+        self.check_coordinator_appends(now, partition, out);
+    }
+
+    /// Answers a produce request if all its partitions are done; otherwise it waits. Returns whether it was answered.
+    fn try_produce(&mut self, ticket: Ticket, mut delayed: DelayedProduce, out: &mut Effects) -> bool {
+        for status in &mut delayed.statuses {
+            let Some(required) = status.required else { continue };
+            if let Some(result) = self.reached(&status.partition, required) {
+                status.required = None;
+                if let Err(error) = result {
+                    status.error = error;
+                    status.base_offset = -1;
+                }
+            }
+        }
+        let done = delayed.statuses.iter().all(|s| s.required.is_none());
+        if done {
+            self.finish_produce(ticket, delayed, out);
+        } else {
+            self.produces.insert(ticket, delayed);
+        }
+        done
+    }
+
+    /// Whether an append is committed; `None` while it isn't (`Partition.checkEnoughReplicasReachOffset`).
+    pub(super) fn reached(&mut self, partition: &TopicPartition, required: i64) -> Option<Result<(), ErrorCode>> {
+        let Some(replica) = self.replicas.get(partition) else { return Some(Err(self.missing_error(partition))) };
+        let Some(leader) = replica.leader() else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
+        if replica.high_watermark < required {
+            return None;
+        }
+        let maximal_isr = leader.maximal_isr_len();
+        let min_isr = self.log_config(&partition.topic).min_insync_replicas;
+        let min = self.replicas.get(partition).map_or(0, |replica| replica.effective_min_isr(min_isr));
+        Some(if min <= maximal_isr { Ok(()) } else { Err(ErrorCode::NotEnoughReplicasAfterAppend) })
+    }
+
+    pub(super) fn expire_produce(&mut self, _now: Micros, ticket: Ticket, out: &mut Effects) {
+        let Some(mut delayed) = self.produces.remove(&ticket) else { return };
+        for status in delayed.statuses.iter_mut().filter(|s| s.required.is_some()) {
+            status.error = ErrorCode::RequestTimedOut;
+            status.base_offset = -1;
+        }
+        self.finish_produce(ticket, delayed, out);
+    }
+
+    fn finish_produce(&mut self, ticket: Ticket, delayed: DelayedProduce, out: &mut Effects) {
+        for status in &delayed.statuses {
+            if let Some(replica) = self.replicas.get_mut(&status.partition) {
+                replica.waiting_produces.retain(|waiting| *waiting != ticket);
+            }
+        }
+        if delayed.markers {
+            let written = delayed.statuses.into_iter().map(|status| (status.partition, status.error)).collect();
+            return out.answer(ticket, Response::Transaction(TransactionResponse::WriteMarkers(written)));
+        }
+        let mut answer = Vec::with_capacity(delayed.statuses.len());
+        for status in delayed.statuses {
+            let current_leader = (status.error == ErrorCode::NotLeaderOrFollower)
+                .then(|| self.image.partition(&status.partition).map(|r| LeaderIdAndEpoch { leader_id: r.leader, leader_epoch: r.leader_epoch }))
+                .flatten()
+                .filter(|leader| leader.leader_id >= 0);
+            answer.push(ProducedPartition { partition: status.partition, error: status.error, base_offset: status.base_offset, current_leader });
+        }
+        out.answer(ticket, Response::Produce(answer));
+    }
+}

@@ -1,0 +1,70 @@
+//! Refuses requests with an error that somebody asked for, in the form that each API has (`AbstractRequest.getErrorResponse`).
+
+use super::Broker;
+use super::fetch::failed;
+use crate::effect::{Effects, Incoming};
+use crate::errors::ErrorCode;
+use crate::fault::is_called;
+use crate::group::coordinator::refusal;
+use crate::protocol::transaction::{TransactionRequest, TransactionResponse};
+use crate::protocol::{ListedOffset, ProducedPartition, FetchRequest, Request, Response, TopicMetadata};
+use crate::record::TopicId;
+use crate::sim::network::Ticket;
+
+impl Broker {
+    /// Answers a request with this error, and does nothing else.
+    pub fn refuse(&mut self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
+        let ticket = incoming.ticket;
+        out.answer(
+            ticket,
+            match &*incoming.request {
+                // There is no answer, so the producer can only learn it from the connection.
+                Request::Produce { acks: 0, .. } => return out.hang_up(ticket, true),
+                Request::Produce { batches, .. } => {
+                    Response::Produce(batches.iter().map(|(partition, _)| ProducedPartition::failed(partition.clone(), error)).collect())
+                }
+                Request::Fetch(fetch) => self.refuse_fetch(ticket, fetch, error),
+                Request::ListOffsets { partitions, .. } => {
+                    Response::ListOffsets(partitions.iter().map(|(partition, ..)| ListedOffset::failed(partition.clone(), error)).collect())
+                }
+                Request::OffsetForLeaderEpoch { partitions } => {
+                    Response::OffsetForLeaderEpoch(partitions.iter().map(|(partition, ..)| (partition.clone(), error, -1, -1)).collect())
+                }
+                Request::Metadata { topics, .. } => {
+                    let refused = |topic| TopicMetadata { error, topic, topic_id: TopicId::default(), partitions: Vec::new() };
+                    self.metadata_of(topics.iter().cloned().map(refused).collect())
+                }
+                Request::InitProducerId => Response::InitProducerId { error, producer_id: -1, epoch: -1 },
+                Request::Group(request) => Response::Group(Box::new(refusal(request, error))),
+                Request::Transaction(TransactionRequest::FindCoordinator { .. }) => {
+                    Response::Transaction(TransactionResponse::FindCoordinator { error, broker: -1 })
+                }
+                Request::Transaction(TransactionRequest::AddPartitions { .. }) => {
+                    Response::Transaction(TransactionResponse::AddPartitions { error, missing: Vec::new() })
+                }
+                Request::Transaction(_) => Response::Transaction(TransactionResponse::Producer { error, producer: None }),
+                _ => Response::Error(error),
+            },
+        );
+    }
+
+    /// The session goes on, since only its partitions have the error.
+    fn refuse_fetch(&mut self, ticket: Ticket, fetch: &FetchRequest, error: ErrorCode) -> Response {
+        let mut session = self.fetch_sessions.remove(&ticket.connection).unwrap_or_default();
+        if let Err(error) = session.update(fetch) {
+            return Response::Error(error);
+        }
+        let answer: Vec<_> = session.partitions().iter().map(|cached| failed(&cached.asked.partition, error)).collect();
+        session.note_answer(&answer);
+        self.fetch_sessions.insert(ticket.connection, session);
+        Response::Fetch(answer)
+    }
+
+    /// Whether a request goes on with a fetch session that has this partition, or one of this topic.
+    pub fn goes_on_with(&self, ticket: Ticket, request: &Request, name: &str) -> bool {
+        let Request::Fetch(fetch @ FetchRequest { session_epoch: 1.., .. }) = request else { return false };
+        let session = self.fetch_sessions.get(&ticket.connection);
+        let mut partitions = session.into_iter().flat_map(|session| session.partitions()).map(|cached| &cached.asked.partition);
+        partitions.any(|partition| is_called(partition, name) && !fetch.forgotten.contains(partition))
+    }
+}

@@ -1,0 +1,292 @@
+//! A replica of a partition as leader or follower: its high watermark and its ISR (Partition).
+
+use crate::log::Log;
+use crate::protocol::BrokerEpoch;
+use crate::record::{TopicId, TopicPartition};
+use crate::sim::network::Ticket;
+use crate::sim::{Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+
+/// What a leader knows about a follower (ReplicaState).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FollowerState {
+    /// The offset of its last fetch, or -1.
+    pub log_end_offset: i64,
+    pub log_start_offset: i64,
+    /// The leader's log end at its last fetch.
+    pub last_fetch_leader_log_end_offset: i64,
+    pub last_fetch_at: Micros,
+    /// When it last held every record of the leader.
+    pub last_caught_up_at: Micros,
+    /// The broker epoch of its last fetch, or -1.
+    pub broker_epoch: i64,
+}
+
+impl FollowerState {
+    fn unknown(last_caught_up_at: Micros) -> FollowerState {
+        FollowerState {
+            log_end_offset: -1,
+            log_start_offset: -1,
+            last_fetch_leader_log_end_offset: 0,
+            last_fetch_at: 0,
+            last_caught_up_at,
+            broker_epoch: -1,
+        }
+    }
+
+    /// Whether it holds every record of the leader, or did so within `lag_max` (Replica.isCaughtUp).
+    pub fn is_caught_up(&self, now: Micros, leader_end_offset: i64, lag_max: Micros) -> bool {
+        self.log_end_offset == leader_end_offset || now - self.last_caught_up_at <= lag_max
+    }
+}
+
+/// An ISR change that the controller hasn't decided yet (PendingPartitionChange).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PendingIsr {
+    pub isr: Vec<BrokerEpoch>,
+    /// The replica that it adds; `None` if it only removes some.
+    pub added: Option<i32>,
+    /// The controller answered that our metadata is outdated, so the change waits for newer metadata.
+    pub awaits_metadata: bool,
+    pub in_flight: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LeaderState {
+    /// The log end when its epoch began.
+    pub epoch_start_offset: i64,
+    /// The ISR as the controller knows it.
+    pub isr: Vec<i32>,
+    /// The proposed change of it.
+    pub pending: Option<PendingIsr>,
+    pub followers: SortedMap<i32, FollowerState>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Role {
+    /// This replica leads.
+    Leader(LeaderState),
+    /// This replica follows a broker, or nobody (-1).
+    Follower { leader: i32 },
+}
+
+/// What a leader needs to know about the cluster before it counts a follower as in sync.
+pub trait Eligibility {
+    /// Whether a broker is neither fenced nor in controlled shutdown, and has this epoch (-1 stands for any;
+    /// Partition.isReplicaIsrEligible).
+    fn is_eligible(&self, broker: i32, broker_epoch: i64) -> bool;
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Replica {
+    pub partition: TopicPartition,
+    pub topic_id: TopicId,
+    pub log: Log,
+    /// As far as this replica knows; only the leader advances it.
+    pub high_watermark: i64,
+    /// The assigned brokers.
+    pub replicas: Vec<i32>,
+    pub leader_epoch: i32,
+    /// -1 before the first metadata.
+    pub partition_epoch: i32,
+    pub role: Role,
+    /// The Produce requests that wait for the high watermark, oldest first.
+    pub waiting_produces: Vec<Ticket>,
+    /// After an error, fetching pauses until then.
+    pub fetch_not_before: Micros,
+    /// The fetcher gave up on this partition until the metadata changes.
+    pub fetch_failed: bool,
+    /// Before it fetches, it asks the leader where its own latest epoch ends (KIP-101, KIP-279).
+    pub asks_epoch_end: bool,
+}
+
+impl Replica {
+    /// A replica without a role yet. Its high watermark is the checkpointed one, as far as the log reaches.
+    pub fn new(partition: TopicPartition, topic_id: TopicId, log: Log, checkpoint: i64) -> Replica {
+        let high_watermark = checkpoint.clamp(log.start_offset(), log.end_offset());
+        Replica {
+            partition,
+            topic_id,
+            log,
+            high_watermark,
+            replicas: Vec::new(),
+            leader_epoch: -1,
+            partition_epoch: -1,
+            role: Role::Follower { leader: -1 },
+            waiting_produces: Vec::new(),
+            fetch_not_before: 0,
+            fetch_failed: false,
+            asks_epoch_end: false,
+        }
+    }
+
+    /// The leader's state if this replica leads.
+    pub fn leader(&self) -> Option<&LeaderState> {
+        match &self.role {
+            Role::Leader(state) => Some(state),
+            Role::Follower { .. } => None,
+        }
+    }
+
+    pub fn leader_mut(&mut self) -> Option<&mut LeaderState> {
+        match &mut self.role {
+            Role::Leader(state) => Some(state),
+            Role::Follower { .. } => None,
+        }
+    }
+
+    /// The start of the first undecided transaction, or else the high watermark (UnifiedLog.lastStableOffset).
+    pub fn last_stable_offset(&self) -> i64 {
+        let unstable = self.log.producers.first_unstable_offset(self.high_watermark);
+        unstable.map_or(self.high_watermark, |offset| offset.max(self.log.start_offset()).min(self.high_watermark))
+    }
+
+    /// Makes it the leader (Partition.makeLeader). Returns whether the leader epoch is new.
+    pub fn become_leader(&mut self, now: Micros, me: i32, replicas: &[i32], isr: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
+        let is_new_epoch = leader_epoch > self.leader_epoch;
+        let end = self.log.end_offset();
+        let was = match std::mem::replace(&mut self.role, Role::Follower { leader: -1 }) {
+            Role::Leader(state) => Some(state),
+            Role::Follower { .. } => None,
+        };
+        let is_new_leader = was.is_none();
+        let mut state = match was {
+            Some(mut state) if !is_new_epoch => {
+                state.isr = isr.to_vec();
+                state.pending = None;
+                state
+            }
+            was => {
+                self.log.epochs.assign(leader_epoch, end);
+                let followers = was.map(|s| s.followers).unwrap_or_default();
+                LeaderState { epoch_start_offset: end, isr: isr.to_vec(), pending: None, followers }
+            }
+        };
+        state.followers.retain(|id, _| replicas.contains(id));
+        for &id in replicas.iter().filter(|&&id| id != me) {
+            let caught_up_at = if isr.contains(&id) { now } else { 0 };
+            let follower = state.followers.entry(id).or_insert_with(|| FollowerState::unknown(caught_up_at));
+            if is_new_leader {
+                *follower = FollowerState::unknown(caught_up_at);
+            } else if is_new_epoch {
+                follower.last_fetch_at = caught_up_at;
+                follower.last_caught_up_at = caught_up_at;
+                follower.last_fetch_leader_log_end_offset = 0;
+            }
+        }
+        self.role = Role::Leader(state);
+        self.replicas = replicas.to_vec();
+        self.leader_epoch = leader_epoch;
+        self.partition_epoch = partition_epoch;
+        self.fetch_failed = false;
+        self.asks_epoch_end = false;
+        is_new_epoch
+    }
+
+    /// Makes it a follower (Partition.makeFollower). Returns whether the leader epoch is new.
+    pub fn become_follower(&mut self, leader: i32, replicas: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
+        let is_new_epoch = leader_epoch > self.leader_epoch;
+        self.role = Role::Follower { leader };
+        self.replicas = replicas.to_vec();
+        self.leader_epoch = leader_epoch;
+        self.partition_epoch = partition_epoch;
+        if is_new_epoch {
+            self.fetch_not_before = 0;
+            self.fetch_failed = false;
+        }
+        is_new_epoch
+    }
+
+    /// `min.insync.replicas`, but at most the number of replicas (Partition.effectiveMinIsr).
+    pub fn effective_min_isr(&self, min_insync_replicas: i32) -> usize {
+        usize::try_from(min_insync_replicas).unwrap_or(0).min(self.replicas.len())
+    }
+
+    /// The high watermark that the followers allow, if it is higher than the present one (Partition.maybeIncrementLeaderHW).
+    pub fn next_high_watermark(&self, now: Micros, lag_max: Micros, cluster: &dyn Eligibility) -> Option<i64> {
+        let Role::Leader(state) = &self.role else { return None };
+        let end = self.log.end_offset();
+        let mut candidate = end;
+        for (id, follower) in &state.followers {
+            let in_maximal_isr = state.isr.contains(id) || state.pending.as_ref().is_some_and(|p| p.added == Some(*id));
+            let held_by =
+                || in_maximal_isr || (follower.is_caught_up(now, end, lag_max) && cluster.is_eligible(*id, follower.broker_epoch));
+            if follower.log_end_offset < candidate && held_by() {
+                candidate = follower.log_end_offset;
+            }
+        }
+        (candidate > self.high_watermark).then_some(candidate)
+    }
+
+    /// Takes note of a follower's fetch (Partition.updateFollowerFetchState). Returns whether the follower is assigned.
+    pub fn note_fetch(
+        &mut self,
+        now: Micros,
+        follower: BrokerEpoch,
+        fetch_offset: i64,
+        log_start_offset: i64,
+        leader_end_offset: i64,
+    ) -> bool {
+        let Some(state) = self.leader_mut() else { return false };
+        let Some(f) = state.followers.get_mut(&follower.id) else { return false };
+        if fetch_offset >= leader_end_offset {
+            f.last_caught_up_at = f.last_caught_up_at.max(now);
+        } else if fetch_offset >= f.last_fetch_leader_log_end_offset {
+            f.last_caught_up_at = f.last_caught_up_at.max(f.last_fetch_at);
+        }
+        f.log_end_offset = fetch_offset;
+        f.log_start_offset = log_start_offset;
+        f.last_fetch_leader_log_end_offset = leader_end_offset;
+        f.last_fetch_at = now;
+        f.broker_epoch = follower.epoch;
+        true
+    }
+
+    /// Proposes to add a follower to the ISR once it has caught up (Partition.maybeExpandIsr).
+    pub fn maybe_expand_isr(&mut self, me: BrokerEpoch, follower: i32, cluster: &dyn Eligibility) -> Option<PendingIsr> {
+        let high_watermark = self.high_watermark;
+        let state = self.leader_mut()?;
+        let f = state.followers.get(&follower)?;
+        let may = state.pending.is_none()
+            && !state.isr.contains(&follower)
+            && f.log_end_offset >= high_watermark
+            && f.log_end_offset >= state.epoch_start_offset
+            && cluster.is_eligible(follower, f.broker_epoch);
+        if !may {
+            return None;
+        }
+        let ids: Vec<i32> = state.isr.iter().copied().chain([follower]).collect();
+        let pending = state.propose(me, &ids, Some(follower));
+        Some(pending)
+    }
+
+    /// Proposes to remove the followers that fell behind from the ISR (Partition.maybeShrinkIsr).
+    pub fn maybe_shrink_isr(&mut self, now: Micros, me: BrokerEpoch, lag_max: Micros) -> Option<PendingIsr> {
+        let end = self.log.end_offset();
+        let state = self.leader_mut()?;
+        if state.pending.is_some() {
+            return None;
+        }
+        let stays = |id: &i32| *id == me.id || state.followers.get(id).is_none_or(|f| f.is_caught_up(now, end, lag_max));
+        let ids: Vec<i32> = state.isr.iter().copied().filter(stays).collect();
+        if ids.len() == state.isr.len() {
+            return None;
+        }
+        Some(state.propose(me, &ids, None))
+    }
+}
+
+impl LeaderState {
+    fn propose(&mut self, me: BrokerEpoch, ids: &[i32], added: Option<i32>) -> PendingIsr {
+        let epoch_of = |id: i32| if id == me.id { me.epoch } else { self.followers.get(&id).map_or(-1, |f| f.broker_epoch) };
+        let isr = ids.iter().map(|&id| BrokerEpoch { id, epoch: epoch_of(id) }).collect();
+        let pending = PendingIsr { isr, added, awaits_metadata: false, in_flight: false };
+        self.pending = Some(pending.clone());
+        pending
+    }
+
+    /// The size of the ISR with the replica that a pending change adds.
+    pub fn maximal_isr_len(&self) -> usize {
+        self.isr.len() + usize::from(self.pending.as_ref().is_some_and(|p| p.added.is_some()))
+    }
+}

@@ -1,0 +1,129 @@
+//! The dead-letter queue (KIP-1191): what a share group has given up is written to a topic before it is forgotten (ShareGroupDLQStateManager).
+
+use super::Broker;
+use super::retries::Retries;
+use crate::effect::{CallId, Channel, Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::fact::ShareChange;
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::{Request, Response};
+use crate::record::share::{ShareKey, StateBatch};
+use crate::record::{Record, RecordBatch, Topic, TopicPartition};
+use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+const TIMEOUT: Micros = 30 * SECOND;
+
+/// Records on their way to the queue.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Letter {
+    key: ShareKey,
+    batch: StateBatch,
+    attempts: u32,
+}
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct DeadLetters {
+    sent: SortedMap<CallId, Letter>,
+    pub(super) retries: Retries<Letter>,
+}
+
+impl Broker {
+    /// Writes records to the group's dead-letter topic. If that can't be, they are given up without a trace.
+    pub(super) fn send_dead_letter(&mut self, now: Micros, key: &ShareKey, batch: StateBatch, attempts: u32, out: &mut Effects) {
+        let letter = Letter { key: key.clone(), batch, attempts };
+        let Some(topic) = self.dead_letter_topic(&key.group) else { return self.bury(now, &letter, out) };
+        let Some(image) = self.image.topics.get(&topic) else {
+            let configs = vec![("errors.deadletterqueue.group.enable".into(), "true".into())];
+            let (partitions, factor) = (self.settings.num_partitions, self.settings.default_replication_factor);
+            self.auto_create(now, &topic, partitions, factor, configs, out);
+            return self.send_dead_letter_later(now, letter, out);
+        };
+        let partition = key.partition.partition % (image.partitions.len() as i32).max(1);
+        let leader = image.partitions.get(partition as usize).map_or(NO_LEADER, |partition| partition.leader);
+        if leader == NO_LEADER {
+            return self.send_dead_letter_later(now, letter, out);
+        }
+        let batch = RecordBatch::new(self.dead_records(now, &letter));
+        let batches = vec![(TopicPartition::new(&topic, partition), batch)];
+        let request = Request::Produce {
+            transactional_id: None,
+            adds_partitions: false,
+            acks: -1,
+            timeout: TIMEOUT,
+            topic_ids: SortedMap::new(),
+            batches,
+        };
+        let call = out.call(NodeId(leader), Channel::Control, request, TIMEOUT);
+        self.share.dead_letters.sent.insert(call, letter);
+    }
+
+    /// The group's dead-letter topic, if it may be used (ShareGroupDLQStateManager.validateDlqTopic).
+    fn dead_letter_topic(&self, group: &Rc<str>) -> Option<Topic> {
+        let settings = &self.settings.share;
+        let name = self.group_config(group, "errors.deadletterqueue.topic.name")?;
+        let topic: Topic = name.into();
+        let is_enabled = match self.image.topics.contains_key(&topic) {
+            true => self
+                .image
+                .topic_config(&topic, "errors.deadletterqueue.group.enable")
+                .is_some_and(|value| value.eq_ignore_ascii_case("true")),
+            false => settings.creates_dead_letter_topics,
+        };
+        (is_enabled && !name.starts_with("__") && name.starts_with(&*settings.dead_letter_prefix)).then_some(topic)
+    }
+
+    /// The records as the queue gets them: only their headers tell what they were, unless the group wants copies.
+    fn dead_records(&self, now: Micros, letter: &Letter) -> Vec<Record> {
+        let copies = self.group_config(&letter.key.group, "errors.deadletterqueue.copy.record.enable");
+        let copies = copies.is_some_and(|value| value.eq_ignore_ascii_case("true"));
+        let log = self.replicas.get(&letter.key.partition).map(|replica| &replica.log).filter(|_| copies);
+        let original = |offset: i64| log?.batches(offset, offset + 1).flat_map(|b| b.iter()).find(|(at, _)| *at == offset).map(|(_, r)| r);
+        let copy = |offset: i64| {
+            let (key, value) = original(offset).map_or((None, None), |record| (record.key.clone(), record.value.clone()));
+            Record { id: None, key, value, timestamp_ms: now.div_euclid(MILLISECOND), coordinator: None }
+        };
+        (letter.batch.first..=letter.batch.last).map(copy).collect()
+    }
+
+    fn send_dead_letter_later(&mut self, now: Micros, letter: Letter, out: &mut Effects) {
+        if let Err(letter) = self.share.dead_letters.retries.add(now, letter.attempts, letter) {
+            self.bury(now, &letter, out);
+        }
+    }
+
+    pub(super) fn retry_dead_letters(&mut self, now: Micros, out: &mut Effects) {
+        for (letter, attempts) in self.share.dead_letters.retries.take_due(now) {
+            self.send_dead_letter(now, &letter.key, letter.batch, attempts, out);
+        }
+    }
+
+    /// The leader of a dead-letter topic has answered.
+    pub(in crate::broker) fn on_dead_letter_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        let Some(letter) = self.share.dead_letters.sent.remove(&reply.call) else { return };
+        let error = match &reply.result {
+            Ok(Response::Produce(produced)) => produced.first().map_or(ErrorCode::UnknownServerError, |produced| produced.error),
+            _ => ErrorCode::NotLeaderOrFollower,
+        };
+        match error {
+            ErrorCode::None => {
+                let (key, batch) = (&letter.key, letter.batch);
+                self.tell_shared(key, None, batch.first, batch.last, ShareChange::DeadLettered, out);
+                self.bury(now, &letter, out);
+            }
+            ErrorCode::NotLeaderOrFollower => self.send_dead_letter_later(now, letter, out),
+            _ => self.bury(now, &letter, out),
+        }
+        self.arm_share(out);
+    }
+
+    /// The group is done with the records.
+    fn bury(&mut self, now: Micros, letter: &Letter, out: &mut Effects) {
+        let Some(shared) = self.share.partitions.get_mut(&letter.key) else { return };
+        let changes = shared.archive(letter.batch.first, letter.batch.last);
+        if !changes.is_empty() {
+            self.write_state(now, &letter.key, changes, false, None, out);
+        }
+    }
+}

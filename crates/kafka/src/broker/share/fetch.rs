@@ -1,0 +1,443 @@
+//! Handing out records and taking answers for them: sessions of members, ShareFetch and ShareAcknowledge (SharePartitionManager,
+//! DelayedShareFetch).
+
+use super::states::Write;
+use super::{Broker, respond};
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::fact::ShareChange;
+use crate::protocol::share::{Acknowledgement, Acknowledgements, ShareFetchRequest, ShareRequest, ShareResponse, SharedRecords};
+use crate::protocol::{Isolation, OffsetQuery, PartitionError};
+use crate::record::share::{IdPartition, RecordState, ShareKey, ShareState, StateBatch};
+use crate::record::{TopicId, TopicPartition};
+use crate::share::partition::{Demand, SharePartition};
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// A group and one of its members.
+pub(super) type SessionKey = (Rc<str>, Rc<str>);
+
+/// A member's connection, with which it keeps what it has acquired (ShareSession).
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Session {
+    connection: u64,
+    /// The epoch of the next request.
+    epoch: i32,
+    /// What it fetches.
+    partitions: BTreeSet<IdPartition>,
+}
+
+/// A request that waits for records, or for its answers to be written.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Open {
+    member: SessionKey,
+    /// How many writes are under way.
+    writing: usize,
+    acknowledged: Vec<PartitionError>,
+    fetch: Option<Fetching>,
+    /// Whether the session ends with it.
+    closes: bool,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Fetching {
+    request: Rc<ShareFetchRequest>,
+    deadline: Micros,
+    /// Partitions whose state couldn't be read.
+    failed: Vec<PartitionError>,
+    /// The records, once there are any or the deadline has passed.
+    records: Option<Vec<SharedRecords>>,
+}
+
+impl Open {
+    pub(super) fn deadline(&self) -> Option<Micros> {
+        self.fetch.as_ref().filter(|fetch| fetch.records.is_none()).map(|fetch| fetch.deadline)
+    }
+
+    fn waits_for(&self, partition: &TopicPartition) -> bool {
+        self.fetch.as_ref().is_some_and(|fetch| fetch.records.is_none() && fetch.request.partitions.iter().any(|(p, _)| p == partition))
+    }
+}
+
+impl Broker {
+    // ---- requests
+
+    pub(super) fn on_share_fetch(&mut self, now: Micros, ticket: Ticket, request: &ShareFetchRequest, out: &mut Effects) {
+        let member = (request.group.clone(), request.member_id.clone());
+        if request.session_epoch == 0 {
+            self.share.sessions.insert(member.clone(), Session { connection: ticket.connection, epoch: 1, partitions: BTreeSet::new() });
+        } else if let Err(error) = self.continue_session(&member, request.session_epoch) {
+            return respond(ticket, Err(error), out);
+        }
+        let Some(session) = self.share.sessions.get_mut(&member) else { return };
+        session.partitions.extend(request.partitions.iter().cloned());
+        session.partitions.retain(|partition| !request.forgotten.contains(partition));
+        let request = Rc::new(ShareFetchRequest { partitions: session.partitions.iter().cloned().collect(), ..request.clone() });
+        let deadline = now + request.max_wait;
+        let fetch = Fetching { request: request.clone(), deadline, failed: Vec::new(), records: None };
+        let open = Open { member: member.clone(), writing: 0, acknowledged: Vec::new(), fetch: Some(fetch), closes: false };
+        self.share.open.insert(ticket, open);
+        self.take_answers(now, ticket, &member, &request.acknowledgements, out);
+        for (partition, topic_id) in &request.partitions {
+            let key = ShareKey { group: request.group.clone(), partition: partition.clone(), topic_id: *topic_id };
+            self.open_share_partition(now, key, out);
+        }
+        self.try_share_fetch(now, ticket, false, out);
+    }
+
+    pub(super) fn on_share_acknowledge(
+        &mut self,
+        now: Micros,
+        ticket: Ticket,
+        member: SessionKey,
+        session_epoch: i32,
+        answers: &Acknowledgements,
+        out: &mut Effects,
+    ) {
+        let closes = session_epoch < 0;
+        let known = match session_epoch {
+            0 => Err(ErrorCode::InvalidShareSessionEpoch),
+            _ if closes => self.share.sessions.get(&member).map(|_| ()).ok_or(ErrorCode::ShareSessionNotFound),
+            epoch => self.continue_session(&member, epoch),
+        };
+        if let Err(error) = known {
+            return respond(ticket, Err(error), out);
+        }
+        self.share.open.insert(ticket, Open { member: member.clone(), writing: 0, acknowledged: Vec::new(), fetch: None, closes });
+        self.take_answers(now, ticket, &member, answers, out);
+        self.try_answer_member(now, ticket, out);
+    }
+
+    fn continue_session(&mut self, member: &SessionKey, epoch: i32) -> Result<(), ErrorCode> {
+        let session = self.share.sessions.get_mut(member).ok_or(ErrorCode::ShareSessionNotFound)?;
+        if session.epoch != epoch {
+            return Err(ErrorCode::InvalidShareSessionEpoch);
+        }
+        session.epoch = epoch.checked_add(1).unwrap_or(1);
+        Ok(())
+    }
+
+    // ---- the members' answers
+
+    fn take_answers(&mut self, now: Micros, ticket: Ticket, member: &SessionKey, answers: &Acknowledgements, out: &mut Effects) {
+        let limits = self.share_limits(&member.0);
+        for (partition, batches) in answers {
+            let topic_id = self.image.topics.get(&partition.topic).map(|topic| topic.id).unwrap_or_default();
+            let key = ShareKey { group: member.0.clone(), partition: partition.clone(), topic_id };
+            let shared = self.share.partitions.get_mut(&key).ok_or(ErrorCode::UnknownTopicOrPartition);
+            let changes = shared.and_then(|shared| shared.acknowledge(now, &member.1, batches, &limits));
+            if let Ok(changes) = &changes {
+                for batch in batches {
+                    let change = match batch.answer {
+                        Some(Acknowledgement::Accept) => ShareChange::Accepted,
+                        Some(Acknowledgement::Reject) => ShareChange::Rejected,
+                        Some(Acknowledgement::Renew) => ShareChange::Renewed,
+                        Some(Acknowledgement::Release) => ShareChange::Released,
+                        None => continue,
+                    };
+                    self.tell_shared(&key, Some(&member.1), batch.first, batch.last, change, out);
+                }
+                self.tell_given_up(&key, changes, limits.deliveries, out);
+            }
+            let result = match changes {
+                Ok(changes) if !changes.is_empty() => {
+                    self.write_state(now, &key, changes, true, Some(ticket), out);
+                    None
+                }
+                Ok(_) => Some(ErrorCode::None),
+                Err(error) => Some(error),
+            };
+            let Some(open) = self.share.open.get_mut(&ticket) else { return };
+            match result {
+                Some(error) => open.acknowledged.push((partition.clone(), error)),
+                None => open.writing += 1,
+            }
+        }
+    }
+
+    /// States which records were delivered too often.
+    fn tell_given_up(&self, key: &ShareKey, changes: &[StateBatch], limit: i32, out: &mut Effects) {
+        let is_given_up =
+            |batch: &&StateBatch| matches!(batch.state, RecordState::Archiving | RecordState::Archived) && batch.delivery_count >= limit;
+        for batch in changes.iter().filter(is_given_up) {
+            self.tell_shared(key, None, batch.first, batch.last, ShareChange::Archived { deliveries: batch.delivery_count }, out);
+        }
+    }
+
+    /// Changes are with the share coordinator, or couldn't be written.
+    pub(super) fn shares_written(
+        &mut self,
+        now: Micros,
+        Write { key, changes, changing, ticket }: &Write,
+        result: Result<(), ErrorCode>,
+        out: &mut Effects,
+    ) {
+        let limits = self.share_limits(&key.group);
+        if let Some(shared) = self.share.partitions.get_mut(key) {
+            if *changing {
+                shared.written(now, changes, result.is_ok(), &limits);
+            } else {
+                shared.advance_start();
+            }
+        }
+        if result.is_ok() || !*changing {
+            for batch in changes.iter().filter(|batch| batch.state == RecordState::Archiving) {
+                self.send_dead_letter(now, key, *batch, 0, out);
+            }
+        }
+        if let Some(ticket) = *ticket
+            && let Some(open) = self.share.open.get_mut(&ticket)
+        {
+            open.writing = open.writing.saturating_sub(1);
+            open.acknowledged.push((key.partition.clone(), result.err().unwrap_or(ErrorCode::None)));
+            self.try_answer_member(now, ticket, out);
+        }
+        self.complete_share_fetches(now, &key.partition, out);
+    }
+
+    fn try_answer_member(&mut self, now: Micros, ticket: Ticket, out: &mut Effects) {
+        let is_done = |open: &Open| open.writing == 0 && open.fetch.as_ref().is_none_or(|fetch| fetch.records.is_some());
+        if !self.share.open.get(&ticket).is_some_and(is_done) {
+            return;
+        }
+        let Some(Open { member, acknowledged, fetch, closes, .. }) = self.share.open.remove(&ticket) else { return };
+        let response = match fetch {
+            Some(fetch) => ShareResponse::Fetch { records: fetch.records.unwrap_or_default(), acknowledged },
+            None => ShareResponse::Acknowledge(acknowledged),
+        };
+        respond(ticket, Ok(response), out);
+        if closes {
+            self.end_session(now, &member, out);
+        }
+    }
+
+    // ---- members that go
+
+    /// A client has closed its connection, or died: what it held is free at once.
+    pub(in crate::broker) fn end_share_sessions(&mut self, now: Micros, connection: u64, out: &mut Effects) {
+        let ended = self.share.sessions.iter().filter(|(_, session)| session.connection == connection).map(|(member, _)| member.clone());
+        for member in ended.collect::<Vec<_>>() {
+            self.share.open.retain(|ticket, _| ticket.connection != connection);
+            self.end_session(now, &member, out);
+        }
+    }
+
+    /// This broker stops, and closes its connections first.
+    pub(in crate::broker) fn end_all_share_sessions(&mut self, now: Micros, out: &mut Effects) {
+        for member in self.share.sessions.keys().cloned().collect::<Vec<_>>() {
+            self.end_session(now, &member, out);
+        }
+    }
+
+    fn end_session(&mut self, now: Micros, member: &SessionKey, out: &mut Effects) {
+        if self.share.sessions.remove(member).is_none() {
+            return;
+        }
+        let limits = self.share_limits(&member.0);
+        let keys: Vec<ShareKey> = self.share.partitions.keys().filter(|key| key.group == member.0).cloned().collect();
+        for key in &keys {
+            let changes = self.share.partitions.get_mut(key).map(|shared| shared.release(&member.1, &limits)).unwrap_or_default();
+            if !changes.is_empty() {
+                for batch in &changes {
+                    self.tell_shared(key, Some(&member.1), batch.first, batch.last, ShareChange::MemberGone, out);
+                }
+                self.tell_given_up(key, &changes, limits.deliveries, out);
+                self.write_state(now, key, changes, true, None, out);
+            }
+        }
+        // The next member to come begins with what the share coordinator knows, for instance another start offset.
+        if !self.share.sessions.keys().any(|(group, _)| *group == member.0) {
+            for key in &keys {
+                let Some(shared) = self.share.partitions.remove(key) else { continue };
+                // Members whose session ended unnoticed lose what they had as well.
+                for (offset, member, _) in shared.held() {
+                    self.tell_shared(key, Some(member), offset, offset, ShareChange::MemberGone, out);
+                }
+            }
+        }
+    }
+
+    /// Takes back records that were locked for too long.
+    pub(super) fn expire_locks(&mut self, now: Micros, out: &mut Effects) {
+        let due = self.share.partitions.iter().filter(|(_, shared)| shared.next_lock().is_some_and(|at| at <= now));
+        for key in due.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            let limits = self.share_limits(&key.group);
+            let changes = self.share.partitions.get_mut(&key).map(|shared| shared.expire(now, &limits)).unwrap_or_default();
+            if changes.is_empty() {
+                continue;
+            }
+            for batch in &changes {
+                self.tell_shared(&key, None, batch.first, batch.last, ShareChange::LockExpired, out);
+            }
+            self.tell_given_up(&key, &changes, limits.deliveries, out);
+            self.write_state(now, &key, changes, false, None, out);
+            self.complete_share_fetches(now, &key.partition, out);
+        }
+    }
+
+    // ---- records
+
+    /// Begins to read the state of a partition that no member has read here yet.
+    fn open_share_partition(&mut self, now: Micros, key: ShareKey, out: &mut Effects) {
+        let Some(replica) = self.replicas.get(&key.partition).filter(|r| r.leader().is_some() && r.topic_id == key.topic_id) else {
+            return;
+        };
+        let leader_epoch = replica.leader_epoch;
+        if !self.share.partitions.contains_key(&key) {
+            self.share.partitions.insert(key.clone(), SharePartition::new(key.clone(), leader_epoch));
+            self.ask_state(now, ShareRequest::ReadState { key, leader_epoch }, 0, out);
+        }
+    }
+
+    /// The share coordinator has told the state of a partition, or refused to.
+    pub(super) fn load_share_partition(
+        &mut self,
+        now: Micros,
+        key: &ShareKey,
+        leader_epoch: i32,
+        state: Result<&ShareState, ErrorCode>,
+        out: &mut Effects,
+    ) {
+        if !self.share.partitions.get(key).is_some_and(|shared| !shared.is_loaded && shared.leader_epoch == leader_epoch) {
+            return;
+        }
+        let start = state.and_then(|state| match state.start_offset {
+            -1 => self.first_share_offset(now, key),
+            start_offset => Ok(start_offset),
+        });
+        match (start, state, self.share.partitions.get_mut(key)) {
+            (Ok(start), Ok(state), Some(shared)) => {
+                for batch in shared.load(state, start) {
+                    self.send_dead_letter(now, key, batch, 0, out);
+                }
+            }
+            (Err(error), ..) | (_, Err(error), _) => {
+                self.share.partitions.remove(key);
+                for (_, open) in &mut self.share.open {
+                    if open.member.0 == key.group
+                        && let Some(fetch) = &mut open.fetch
+                    {
+                        fetch.failed.push((key.partition.clone(), error));
+                    }
+                }
+            }
+            _ => {}
+        }
+        self.complete_share_fetches(now, &key.partition, out);
+    }
+
+    /// Where a group begins that has never read a partition (`share.auto.offset.reset`).
+    fn first_share_offset(&self, now: Micros, key: &ShareKey) -> Result<i64, ErrorCode> {
+        let latest = || self.offset_of(&key.partition, -1, OffsetQuery::Latest, Isolation::HighWatermark);
+        let offset = match self.group_config(&key.group, "share.auto.offset.reset") {
+            Some("earliest") => self.offset_of(&key.partition, -1, OffsetQuery::Earliest, Isolation::HighWatermark)?.0,
+            Some(reset) if reset.starts_with("by_duration:") => {
+                let span = crate::config::duration(reset.trim_start_matches("by_duration:"));
+                let query = OffsetQuery::At((now - span).div_euclid(MILLISECOND));
+                match self.offset_of(&key.partition, -1, query, Isolation::HighWatermark)?.0 {
+                    -1 => latest()?.0,
+                    offset => offset,
+                }
+            }
+            _ => latest()?.0,
+        };
+        Ok(offset)
+    }
+
+    /// Looks again at the fetches that wait for a partition.
+    pub(in crate::broker) fn complete_share_fetches(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        let waiting = self.share.open.iter().filter(|(_, open)| open.waits_for(partition)).map(|(ticket, _)| *ticket);
+        for ticket in waiting.collect::<Vec<_>>() {
+            self.try_share_fetch(now, ticket, false, out);
+        }
+    }
+
+    pub(super) fn expire_share_fetches(&mut self, now: Micros, out: &mut Effects) {
+        let due = self.share.open.iter().filter(|(_, open)| open.deadline().is_some_and(|at| at <= now)).map(|(ticket, _)| *ticket);
+        for ticket in due.collect::<Vec<_>>() {
+            self.try_share_fetch(now, ticket, true, out);
+        }
+    }
+
+    /// Why this broker can't hand out records of a partition, if so.
+    fn share_error(&self, partition: &TopicPartition, topic_id: TopicId) -> Option<ErrorCode> {
+        match self.replicas.get(partition) {
+            None => Some(self.missing_error(partition)),
+            Some(replica) if replica.topic_id != topic_id => Some(ErrorCode::UnknownTopicId),
+            Some(replica) if replica.leader().is_none() => Some(ErrorCode::NotLeaderOrFollower),
+            Some(_) => None,
+        }
+    }
+
+    /// Answers a fetch if there are enough records for it, or with what there is when it `must` be answered.
+    fn try_share_fetch(&mut self, now: Micros, ticket: Ticket, must: bool, out: &mut Effects) {
+        let Some(fetch) = self.share.open.get(&ticket).and_then(|open| open.fetch.as_ref()).filter(|fetch| fetch.records.is_none()) else {
+            return;
+        };
+        let (request, failed) = (fetch.request.clone(), fetch.failed.clone());
+        let (limits, isolation) = (self.share_limits(&request.group), self.share_isolation(&request.group));
+        let (mut records, mut readable) = (Vec::new(), Vec::new());
+        // Each fetch begins with another partition (PartitionRotateStrategy).
+        let turn = usize::try_from(request.session_epoch).unwrap_or(0) % request.partitions.len().max(1);
+        for (partition, topic_id) in request.partitions.iter().cycle().skip(turn).take(request.partitions.len()) {
+            let known = failed.iter().find(|(of, _)| of == partition).map(|(_, error)| *error);
+            if let Some(error) = known.or_else(|| self.share_error(partition, *topic_id)) {
+                records.push(SharedRecords { partition: partition.clone(), error, acquired: Vec::new(), batches: Vec::new() });
+                continue;
+            }
+            let key = ShareKey { group: request.group.clone(), partition: partition.clone(), topic_id: *topic_id };
+            let (Some(replica), Some(shared)) = (self.replicas.get(partition), self.share.partitions.get_mut(&key)) else {
+                self.open_share_partition(now, key, out);
+                continue;
+            };
+            if shared.is_loaded {
+                shared.follow_log_start(replica.log.start_offset());
+            }
+            let bound = if isolation == Isolation::LastStable { replica.last_stable_offset() } else { replica.high_watermark };
+            let from = shared.next_fetch_offset();
+            if shared.can_acquire(&limits) && from < bound {
+                readable.push((key, from, bound));
+            }
+        }
+        let max_bytes = request.max_bytes / readable.len().max(1) as i32;
+        let found = readable.into_iter().filter_map(|(key, from, bound)| {
+            let log = &self.replicas.get(&key.partition)?.log;
+            let batches = log.read(from, bound, max_bytes);
+            let aborted = match (batches.first(), batches.last()) {
+                (Some(first), Some(last)) if isolation == Isolation::LastStable => {
+                    log.producers.aborted(first.base_offset, last.next_offset())
+                }
+                _ => Vec::new(),
+            };
+            (!batches.is_empty()).then_some((key, from, batches, aborted))
+        });
+        let found: Vec<_> = found.collect();
+        let bytes: i64 = found.iter().flat_map(|(_, _, batches, _)| batches).map(|batch| i64::from(batch.size_bytes())).sum();
+        let is_enough = !found.is_empty() && bytes >= i64::from(request.min_bytes);
+        if !must && !is_enough && (records.len() < request.partitions.len() || request.partitions.is_empty()) && request.max_wait > 0 {
+            return;
+        }
+        let mut remaining = i64::from(request.max_records);
+        for (key, from, batches, aborted) in found {
+            let Some(shared) = self.share.partitions.get_mut(&key) else { continue };
+            let demand = Demand { member: &request.member_id, records: request.max_records, remaining, is_limit: request.record_limit };
+            let acquired = shared.acquire(now, &demand, from, &batches, &limits);
+            let acquired = shared.without_aborted(acquired, &batches, aborted);
+            for got in &acquired {
+                remaining -= got.last - got.first + 1;
+                let change = ShareChange::Acquired { deliveries: got.delivery_count };
+                self.tell_shared(&key, Some(&request.member_id), got.first, got.last, change, out);
+            }
+            if !acquired.is_empty() {
+                records.push(SharedRecords { partition: key.partition.clone(), error: ErrorCode::None, acquired, batches });
+            }
+        }
+        if let Some(fetch) = self.share.open.get_mut(&ticket).and_then(|open| open.fetch.as_mut()) {
+            fetch.records = Some(records);
+        }
+        self.try_answer_member(now, ticket, out);
+    }
+}

@@ -1,0 +1,208 @@
+//! A broker's part in share groups (KIP-932): it hands out records of the partitions it leads (SharePartitionManager), coordinates groups, and
+//! keeps the states of share partitions as their share coordinator.
+
+mod dead_letters;
+mod fetch;
+mod groups;
+mod retries;
+mod states;
+
+use super::{Broker, BrokerState};
+use crate::effect::{Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::fact::{Fact, ShareChange};
+use crate::group::share::{ShareGroupConfig, ShareGroups};
+use crate::metadata::ConfigResource;
+use crate::protocol::share::{ShareRequest, ShareResponse};
+use crate::protocol::{Isolation, Response};
+use crate::record::TopicPartition;
+use crate::record::share::ShareKey;
+use crate::share::coordinator::ShareCoordinator;
+use crate::share::partition::{ShareLimits, SharePartition};
+use crate::timer::{Alarm, BrokerTimer};
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+pub(super) use states::{Answer, written};
+use std::rc::Rc;
+
+/// The brokers' configuration of share groups; a group may have its own.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ShareSettings {
+    pub group: ShareGroupConfig,
+    /// `group.share.record.lock.duration.ms`.
+    pub record_lock_duration: Micros,
+    /// `group.share.delivery.count.limit`.
+    pub delivery_count_limit: i32,
+    /// `group.share.partition.max.record.locks`.
+    pub partition_max_record_locks: i64,
+    /// `share.coordinator.state.topic.num.partitions`.
+    pub state_topic_num_partitions: i32,
+    /// `share.coordinator.state.topic.replication.factor`.
+    pub state_topic_replication_factor: i16,
+    /// `share.coordinator.state.topic.min.isr`.
+    pub state_topic_min_isr: i32,
+    /// `errors.deadletterqueue.topic.name.prefix`.
+    pub dead_letter_prefix: Rc<str>,
+    /// `errors.deadletterqueue.auto.create.topics.enable`.
+    pub creates_dead_letter_topics: bool,
+}
+
+/// What a broker keeps for share groups.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct Share {
+    /// The groups it coordinates.
+    pub groups: ShareGroups,
+    /// The partitions it leads, as each group reads them.
+    pub partitions: SortedMap<ShareKey, SharePartition>,
+    /// The states it keeps.
+    pub coordinator: ShareCoordinator,
+    sessions: SortedMap<fetch::SessionKey, fetch::Session>,
+    open: SortedMap<Ticket, fetch::Open>,
+    states: states::States,
+    dead_letters: dead_letters::DeadLetters,
+    alarm: Alarm,
+}
+
+impl Broker {
+    /// Serves a request about a share group.
+    pub(super) fn on_share(&mut self, now: Micros, ticket: Ticket, request: &ShareRequest, out: &mut Effects) {
+        match request {
+            ShareRequest::Heartbeat { .. } => self.on_share_heartbeat(now, ticket, request, out),
+            ShareRequest::AlterOffsets { group, partition, offset } => {
+                self.on_alter_share_offsets(now, ticket, group, partition, *offset, out)
+            }
+            ShareRequest::DeleteOffsets { group, topic } => self.on_delete_share_offsets(now, ticket, group, topic.as_ref(), out),
+            ShareRequest::Fetch(fetch) => self.on_share_fetch(now, ticket, fetch, out),
+            ShareRequest::Acknowledge { group, member_id, session_epoch, acknowledgements } => {
+                self.on_share_acknowledge(now, ticket, (group.clone(), member_id.clone()), *session_epoch, acknowledgements, out);
+            }
+            ShareRequest::InitializeState { key, .. }
+            | ShareRequest::DeleteState { key }
+            | ShareRequest::ReadState { key, .. }
+            | ShareRequest::WriteState { key, .. } => self.on_state_request(now, ticket, key, request, out),
+        }
+        self.arm_share(out);
+    }
+
+    /// Handles the reply of a share coordinator.
+    pub(super) fn on_share_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        self.on_state_reply(now, reply, out);
+        self.arm_share(out);
+    }
+
+    pub(super) fn on_share_timer(&mut self, now: Micros, out: &mut Effects) {
+        self.share.alarm.fired(now);
+        self.expire_share_members(now, out);
+        self.expire_locks(now, out);
+        self.expire_share_fetches(now, out);
+        self.retry_states(now, out);
+        self.retry_dead_letters(now, out);
+        self.arm_share(out);
+    }
+
+    /// Sets the one timer of everything that concerns share groups.
+    fn arm_share(&mut self, out: &mut Effects) {
+        let share = &mut self.share;
+        let locks = share.partitions.values().filter_map(SharePartition::next_lock).min();
+        let fetches = share.open.values().filter_map(fetch::Open::deadline).min();
+        let next = [share.groups.next_expiry(), locks, fetches, share.states.retries.next(), share.dead_letters.retries.next()];
+        if let Some(at) = next.into_iter().flatten().min()
+            && share.alarm.set(at)
+        {
+            out.wake(at, crate::timer::Timer::Broker(BrokerTimer::Share));
+        }
+    }
+
+    /// A partition has another leader than this broker: whoever waits for its records is told, and they are handed out from elsewhere.
+    pub(super) fn share_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        match &*partition.topic {
+            super::coordinator::OFFSETS_TOPIC => self.share.groups.resign(partition.partition),
+            states::STATE_TOPIC => self.share.coordinator.resign(partition.partition),
+            _ => {}
+        }
+        // A broker that is about to stop keeps what members hold, to give it back with its last write (`ReplicaManager.applyLocalFollowersDelta`
+        // tells nobody of partitions that it only stops to follow).
+        if self.state != BrokerState::ControlledShutdown {
+            self.share.partitions.retain(|key, _| key.partition != *partition);
+        }
+        self.complete_share_fetches(now, partition, out);
+    }
+
+    /// This broker begins to lead a partition.
+    pub(super) fn share_leadership_won(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
+        let is_offsets = *partition.topic == *super::coordinator::OFFSETS_TOPIC;
+        if !is_offsets && *partition.topic != *states::STATE_TOPIC {
+            return;
+        }
+        let Some(replica) = self.replicas.get(partition) else { return };
+        let batches: Vec<_> = replica.log.batches(replica.log.start_offset(), replica.log.end_offset()).cloned().collect();
+        let records = batches.iter().flat_map(|batch| batch.records.simulated().iter().map(|(_, record)| record));
+        if is_offsets {
+            let (image, settings) = (&self.image, &self.settings.share.group);
+            self.share.groups.load(now, partition.partition, records, &|group| group_config(image, settings, group));
+            self.arm_share(out);
+        } else {
+            self.share.coordinator.load(partition.partition, records);
+        }
+    }
+
+    /// Forgets what groups have done with a deleted topic.
+    pub(super) fn forget_shared(&mut self, now: Micros, topic: &str, out: &mut Effects) {
+        for group in self.share.groups.forget_topic(topic) {
+            self.store_share_group(now, &group, None, out);
+        }
+        for (partition, key) in self.share.coordinator.of_topic(topic) {
+            self.store_state(now, partition, &key, None, None, out);
+        }
+    }
+
+    /// What a group's configuration allows, or else the brokers'.
+    pub fn share_limits(&self, group: &Rc<str>) -> ShareLimits {
+        let settings = &self.settings.share;
+        let own = |name: &str| self.group_config(group, name);
+        let number = |name: &str| own(name).and_then(|value| value.parse::<i64>().ok());
+        ShareLimits {
+            lock: number("share.record.lock.duration.ms").map_or(settings.record_lock_duration, |ms| ms * MILLISECOND),
+            deliveries: number("share.delivery.count.limit").map_or(settings.delivery_count_limit, |count| count as i32),
+            records: number("share.partition.max.record.locks").unwrap_or(settings.partition_max_record_locks),
+            renewable: own("share.renew.acknowledge.enable").is_none_or(|value| !value.eq_ignore_ascii_case("false")),
+            dead_letters: own("errors.deadletterqueue.topic.name").is_some_and(|name| !name.is_empty()),
+        }
+    }
+
+    fn share_isolation(&self, group: &Rc<str>) -> Isolation {
+        match self.group_config(group, "share.isolation.level") {
+            Some("read_committed") => Isolation::LastStable,
+            _ => Isolation::HighWatermark,
+        }
+    }
+
+    fn group_config(&self, group: &Rc<str>, name: &str) -> Option<&str> {
+        self.image.configs.get(&ConfigResource::Group(group.clone()))?.get(name).map(|value| &**value)
+    }
+
+    /// States what became of neighbouring records.
+    fn tell_shared(&self, key: &ShareKey, member: Option<&Rc<str>>, first: i64, last: i64, change: ShareChange, out: &mut Effects) {
+        let (group, partition) = (key.group.clone(), key.partition.clone());
+        out.fact(Fact::RecordsShared { group, partition, first_offset: first, last_offset: last, member: member.cloned(), change });
+    }
+}
+
+/// A group's own configuration, or else the brokers'.
+fn group_config(image: &crate::metadata::MetadataImage, settings: &ShareGroupConfig, group: &Rc<str>) -> ShareGroupConfig {
+    let own = image.configs.get(&ConfigResource::Group(group.clone()));
+    let micros = |name: &str, otherwise: Micros| {
+        own.and_then(|configs| configs.get(name)?.parse::<i64>().ok()).map_or(otherwise, |ms| ms * MILLISECOND)
+    };
+    ShareGroupConfig {
+        session_timeout: micros("share.session.timeout.ms", settings.session_timeout),
+        heartbeat_interval: micros("share.heartbeat.interval.ms", settings.heartbeat_interval),
+        assignment_interval: micros("share.assignment.interval.ms", settings.assignment_interval),
+        max_size: settings.max_size,
+    }
+}
+
+fn respond(ticket: Ticket, response: Result<ShareResponse, ErrorCode>, out: &mut Effects) {
+    out.answer(ticket, response.map_or_else(Response::Error, |response| Response::Share(Box::new(response))));
+}

@@ -1,0 +1,205 @@
+//! States of share partitions: what leaders ask of share coordinators (PersisterStateManager), and what this broker keeps as one itself
+//! (ShareCoordinatorService).
+
+use super::groups::Initializing;
+use super::retries::Retries;
+use super::{Broker, respond};
+use crate::broker::coordinator::WrittenFor;
+use crate::effect::{CallId, Channel, Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::share::{ShareRequest, ShareResponse};
+use crate::protocol::{Request, Response};
+use crate::record::share::{ShareKey, ShareState, StateBatch};
+use crate::record::{RecordBatch, TopicPartition};
+use crate::share::coordinator;
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use serde::{Deserialize, Serialize};
+
+pub(super) const STATE_TOPIC: &str = "__share_group_state";
+
+/// A response that waits until a coordinator's record is committed.
+pub(in crate::broker) type Answer = (Ticket, Result<ShareResponse, ErrorCode>);
+
+/// Changes on their way to a share coordinator.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Write {
+    pub(super) key: ShareKey,
+    pub(super) changes: Vec<StateBatch>,
+    /// Whether they take effect only once they are written.
+    pub(super) changing: bool,
+    /// The member's request that waits for them.
+    pub(super) ticket: Option<Ticket>,
+}
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct States {
+    /// How often each request has been sent.
+    asked: SortedMap<CallId, u32>,
+    pub(super) retries: Retries<ShareRequest>,
+    next_write: u64,
+    writes: SortedMap<u64, Write>,
+    pub(super) initializing: Vec<Initializing>,
+}
+
+impl Broker {
+    // ---- as a leader
+
+    /// Asks the share coordinator that holds the state. If the topic with the states is missing, it gets created.
+    pub(super) fn ask_state(&mut self, now: Micros, request: ShareRequest, attempts: u32, out: &mut Effects) {
+        let (ShareRequest::InitializeState { key, .. }
+        | ShareRequest::DeleteState { key }
+        | ShareRequest::ReadState { key, .. }
+        | ShareRequest::WriteState { key, .. }) = &request
+        else {
+            return;
+        };
+        let Some(topic) = self.image.topics.get(STATE_TOPIC) else {
+            let settings = &self.settings.share;
+            let (partitions, factor) = (settings.state_topic_num_partitions, settings.state_topic_replication_factor);
+            let min_isr = settings.state_topic_min_isr.to_string().into();
+            let configs = vec![
+                ("cleanup.policy".into(), "delete".into()),
+                ("retention.ms".into(), "-1".into()),
+                ("min.insync.replicas".into(), min_isr),
+            ];
+            self.auto_create(now, &STATE_TOPIC.into(), partitions, factor, configs, out);
+            return self.ask_state_later(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
+        };
+        let partition = coordinator::partition_for(key, topic.partitions.len());
+        let leader = topic.partitions.get(partition as usize).map_or(NO_LEADER, |partition| partition.leader);
+        if leader == NO_LEADER {
+            return self.ask_state_later(now, request, attempts, ErrorCode::CoordinatorNotAvailable, out);
+        }
+        let call = out.call(NodeId(leader), Channel::Control, Request::Share(request), self.settings.request_timeout);
+        self.share.states.asked.insert(call, attempts);
+    }
+
+    fn ask_state_later(&mut self, now: Micros, request: ShareRequest, attempts: u32, error: ErrorCode, out: &mut Effects) {
+        if let Err(request) = self.share.states.retries.add(now, attempts, request) {
+            self.state_answered(now, &request, Err(error), out);
+        }
+    }
+
+    pub(super) fn retry_states(&mut self, now: Micros, out: &mut Effects) {
+        for (request, attempts) in self.share.states.retries.take_due(now) {
+            self.ask_state(now, request, attempts, out);
+        }
+    }
+
+    pub(super) fn on_state_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        use ErrorCode as E;
+        let Some(attempts) = self.share.states.asked.remove(&reply.call) else { return };
+        let Request::Share(request) = &*reply.request else { return };
+        match &reply.result {
+            Ok(Response::Share(response)) => self.state_answered(now, request, Ok(response), out),
+            Ok(Response::Error(error @ (E::NotCoordinator | E::CoordinatorNotAvailable | E::CoordinatorLoadInProgress))) => {
+                self.ask_state_later(now, request.clone(), attempts, *error, out);
+            }
+            Ok(Response::Error(error)) => self.state_answered(now, request, Err(*error), out),
+            _ => self.ask_state_later(now, request.clone(), attempts, E::CoordinatorNotAvailable, out),
+        }
+    }
+
+    fn state_answered(&mut self, now: Micros, request: &ShareRequest, result: Result<&ShareResponse, ErrorCode>, out: &mut Effects) {
+        match request {
+            ShareRequest::InitializeState { key, .. } => self.state_settled(now, key, false, result.map(|_| ()), out),
+            ShareRequest::DeleteState { key } => self.state_settled(now, key, true, result.map(|_| ()), out),
+            ShareRequest::ReadState { key, leader_epoch } => {
+                let state = match result {
+                    Ok(ShareResponse::State(state)) => Ok(state),
+                    Ok(_) => Err(ErrorCode::UnknownServerError),
+                    Err(error) => Err(error),
+                };
+                self.load_share_partition(now, key, *leader_epoch, state, out);
+            }
+            ShareRequest::WriteState { write, .. } => {
+                if let Some(write) = self.share.states.writes.remove(write) {
+                    self.shares_written(now, &write, result.map(|_| ()), out);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Writes changes of a partition. With `changing` they take effect only then. The request of `ticket` waits for them.
+    pub(super) fn write_state(
+        &mut self,
+        now: Micros,
+        key: &ShareKey,
+        batches: Vec<StateBatch>,
+        changing: bool,
+        ticket: Option<Ticket>,
+        out: &mut Effects,
+    ) {
+        let Some(partition) = self.share.partitions.get(key) else { return };
+        let (state_epoch, leader_epoch, start_offset) = (partition.state_epoch, partition.leader_epoch, partition.start_offset());
+        let states = &mut self.share.states;
+        states.next_write += 1;
+        let write = states.next_write;
+        states.writes.insert(write, Write { key: key.clone(), changes: batches.clone(), changing, ticket });
+        let request = ShareRequest::WriteState { key: key.clone(), state_epoch, leader_epoch, start_offset, batches, write };
+        self.ask_state(now, request, 0, out);
+    }
+
+    // ---- as a share coordinator
+
+    pub(super) fn on_state_request(&mut self, now: Micros, ticket: Ticket, key: &ShareKey, request: &ShareRequest, out: &mut Effects) {
+        let partitions = self.image.topics.get(STATE_TOPIC).map_or(0, |topic| topic.partitions.len());
+        let partition = coordinator::partition_for(key, partitions);
+        if let ShareRequest::DeleteState { .. } = request {
+            return match self.share.coordinator.leads(partition) {
+                true => self.store_state(now, partition, key, None, Some((ticket, Ok(ShareResponse::StateWritten))), out),
+                false => respond(ticket, Err(ErrorCode::NotCoordinator), out),
+            };
+        }
+        let state = match self.share.coordinator.next(partition, request) {
+            Ok(_) if self.image.topics.get(&key.partition.topic).is_none_or(|topic| topic.id != key.topic_id) => {
+                return respond(ticket, Err(ErrorCode::UnknownTopicOrPartition), out);
+            }
+            Ok(state) => state,
+            Err(error) => return respond(ticket, Err(error), out),
+        };
+        let response = match request {
+            ShareRequest::ReadState { .. } => ShareResponse::State(state.clone()),
+            _ => ShareResponse::StateWritten,
+        };
+        if self.share.coordinator.state(partition, key) == Some(&state) {
+            return respond(ticket, Ok(response), out);
+        }
+        self.store_state(now, partition, key, Some(state), Some((ticket, Ok(response))), out);
+    }
+
+    /// Keeps a state, or none for a deleted topic or group.
+    pub(super) fn store_state(
+        &mut self,
+        now: Micros,
+        partition: i32,
+        key: &ShareKey,
+        state: Option<ShareState>,
+        answer: Option<Answer>,
+        out: &mut Effects,
+    ) {
+        let record = coordinator::record(key, state.as_ref(), now.div_euclid(MILLISECOND));
+        let held = TopicPartition::new(&STATE_TOPIC.into(), partition);
+        if self.write(now, &held, &RecordBatch::new([record]), WrittenFor::Share(answer), out) {
+            self.share.coordinator.put(partition, key, state);
+        }
+    }
+}
+
+/// A coordinator's record is committed, or can't be: gives the response that waited for it.
+pub(in crate::broker) fn written(result: Result<(), ErrorCode>, answer: Option<Answer>, out: &mut Effects) {
+    if let Some((ticket, response)) = answer {
+        respond(ticket, result.map_err(coordinator_error).and(response), out);
+    }
+}
+
+/// The error that a coordinator's callers see after a failed write (CoordinatorOperationExceptionHelper).
+fn coordinator_error(error: ErrorCode) -> ErrorCode {
+    match error {
+        ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
+        _ => ErrorCode::CoordinatorNotAvailable,
+    }
+}

@@ -1,0 +1,379 @@
+//! A broker's part in transactions: it connects the transaction coordinator to its log, asks other coordinators whether what it is about to append
+//! belongs to a transaction (AddPartitionsToTxnManager), and has markers written (TransactionMarkerChannelManager).
+
+use super::Broker;
+use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC, WrittenFor};
+use super::produce::{DelayedProduce, Status};
+use crate::effect::{CallId, Channel, Effects, Incoming, Reply};
+use crate::errors::ErrorCode;
+use crate::group;
+use crate::group::coordinator::refusal;
+use crate::group::effects::AppendId;
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::group::GroupRequest;
+use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
+use crate::protocol::{Request, Response};
+use crate::record::coordinator::{CoordinatorRecord, ProducerIdAndEpoch};
+use crate::record::{BatchKind, Record, RecordBatch, TopicPartition};
+use crate::timer::{BrokerTimer, TransactionTimer};
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// Time before markers that weren't written are sent again. Kafka doesn't wait, but a leader is rarely back sooner.
+const MARKER_PAUSE: Micros = 50 * MILLISECOND;
+
+/// A request that waits until the transaction coordinator knows its partitions.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Verification {
+    incoming: Incoming,
+    id: Rc<str>,
+    producer: ProducerIdAndEpoch,
+    partitions: Vec<TopicPartition>,
+    refused: Vec<(TopicPartition, ErrorCode)>,
+    /// Whether the producer has added the partitions itself.
+    verify_only: bool,
+    since: Micros,
+}
+
+/// What waits for a transaction coordinator, or for the leaders that write its markers.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct Waiting {
+    asked: SortedMap<CallId, Verification>,
+    /// To be asked again.
+    busy: Vec<Verification>,
+    markers: Vec<EndMarkers>,
+    markers_timer: bool,
+    looks_for_timeouts: bool,
+}
+
+impl Broker {
+    pub(super) fn on_transaction(&mut self, now: Micros, ticket: Ticket, request: &TransactionRequest, out: &mut Effects) {
+        match request {
+            TransactionRequest::FindCoordinator { id } => {
+                let (error, broker) = match self.find_transaction_coordinator(now, id, out) {
+                    Some(broker) => (ErrorCode::None, broker),
+                    None => (ErrorCode::CoordinatorNotAvailable, -1),
+                };
+                out.answer(ticket, Response::Transaction(TransactionResponse::FindCoordinator { error, broker }));
+            }
+            TransactionRequest::WriteMarkers(markers) => self.write_markers(now, ticket, markers, out),
+            _ => {
+                let mut effects = Default::default();
+                let ids = &mut self.producer_ids;
+                self.transactions.on_request(now, ticket, request, &mut || ids.next(), &mut effects);
+                self.apply_transactions(now, effects, out);
+            }
+        }
+    }
+
+    /// The leader of the id's partition of `__transaction_state`. If that topic is missing, it gets created.
+    fn find_transaction_coordinator(&mut self, now: Micros, id: &str, out: &mut Effects) -> Option<i32> {
+        let image = self.image.clone();
+        let Some(topic) = image.topics.get(TRANSACTION_TOPIC) else {
+            let config = self.settings.transactions.clone();
+            let configs = vec![
+                ("cleanup.policy".into(), "compact".into()),
+                ("min.insync.replicas".into(), config.min_isr.to_string().into()),
+                ("segment.bytes".into(), config.segment_bytes.to_string().into()),
+                ("unclean.leader.election.enable".into(), "false".into()),
+            ];
+            self.auto_create(now, &TRANSACTION_TOPIC.into(), config.num_partitions, config.replication_factor, configs, out);
+            return None;
+        };
+        let partition = group::partition_for(id, topic.partitions.len() as u32) as usize;
+        topic.partitions.get(partition).map(|r| r.leader).filter(|l| *l != NO_LEADER && image.brokers.contains_key(l))
+    }
+
+    pub(super) fn load_transactions<'r>(
+        &mut self,
+        now: Micros,
+        partition: i32,
+        leader_epoch: i32,
+        records: impl Iterator<Item = &'r Record>,
+        out: &mut Effects,
+    ) {
+        let mut effects = Default::default();
+        self.transactions.load(partition, leader_epoch, records, &mut effects);
+        self.apply_transactions(now, effects, out);
+        if !std::mem::replace(&mut self.transactional.looks_for_timeouts, true) {
+            self.wake_for(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);
+        }
+    }
+
+    pub(super) fn resign_transactions(&mut self, now: Micros, partition: i32, out: &mut Effects) {
+        let mut effects = Default::default();
+        self.transactions.resign(partition, &mut effects);
+        self.apply_transactions(now, effects, out);
+    }
+
+    pub(super) fn transaction_append_ended(&mut self, now: Micros, append: AppendId, result: Result<(), ErrorCode>, out: &mut Effects) {
+        let mut effects = Default::default();
+        match result {
+            Ok(()) => self.transactions.append_done(now, append, &mut effects),
+            Err(error) => self.transactions.append_failed(append, error, &mut effects),
+        }
+        self.apply_transactions(now, effects, out);
+    }
+
+    pub(super) fn on_transaction_timer(&mut self, now: Micros, timer: TransactionTimer, out: &mut Effects) {
+        let mut effects = Default::default();
+        match timer {
+            TransactionTimer::AbortTimedOut => {
+                self.transactions.abort_timed_out(now, &mut effects);
+                self.wake_for(now + self.settings.transactions.abort_interval, TransactionTimer::AbortTimedOut, out);
+            }
+            TransactionTimer::Markers => {
+                self.transactional.markers_timer = false;
+                self.transactions.complete_all(now, &mut effects);
+                effects.markers.append(&mut self.transactional.markers);
+            }
+            TransactionTimer::Verify => {
+                for verification in std::mem::take(&mut self.transactional.busy) {
+                    self.ask_coordinator(now, verification, out);
+                }
+            }
+        }
+        self.apply_transactions(now, effects, out);
+    }
+
+    fn wake_for(&self, at: Micros, timer: TransactionTimer, out: &mut Effects) {
+        self.wake(at, BrokerTimer::Transaction(timer), out);
+    }
+
+    fn apply_transactions(&mut self, now: Micros, effects: crate::transaction::coordinator::TransactionEffects, out: &mut Effects) {
+        for fact in effects.facts {
+            out.fact(fact);
+        }
+        for (ticket, response) in effects.answers {
+            out.answer(ticket, Response::Transaction(response));
+        }
+        if effects.lacks_producer_id && self.wants_producer_id.is_empty() {
+            self.ask_producer_ids(out);
+        }
+        if effects.retry {
+            self.retry_markers(now, None, out);
+        }
+        for append in effects.appends {
+            self.append_records(now, &TRANSACTION_TOPIC.into(), append, out);
+        }
+        for markers in effects.markers {
+            self.send_markers(now, markers, out);
+        }
+    }
+
+    // ---- markers, at the coordinator
+
+    /// Sends markers to the leaders of their partitions. A partition without a leader gets its marker later.
+    fn send_markers(&mut self, now: Micros, markers: EndMarkers, out: &mut Effects) {
+        if !self.transactions.wants(&markers) {
+            return;
+        }
+        let image = self.image.clone();
+        let mut by_leader: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
+        let mut deleted = Vec::new();
+        for partition in &markers.partitions {
+            match image.partition(partition) {
+                Some(r) if image.brokers.get(&r.leader).is_some_and(|b| !b.fenced) => {
+                    by_leader.entry(r.leader).or_default().push(partition.clone());
+                }
+                Some(_) => by_leader.entry(NO_LEADER).or_default().push(partition.clone()),
+                None => deleted.push(partition.clone()),
+            }
+        }
+        for (leader, partitions) in by_leader {
+            let markers = EndMarkers { partitions, ..markers.clone() };
+            if leader == NO_LEADER {
+                self.retry_markers(now, Some(markers), out);
+            } else {
+                let request = Request::Transaction(TransactionRequest::WriteMarkers(markers));
+                out.call(NodeId(leader), Channel::Markers, request, self.settings.request_timeout);
+            }
+        }
+        if !deleted.is_empty() {
+            self.note_written(now, &markers, &deleted, out);
+        }
+    }
+
+    fn retry_markers(&mut self, now: Micros, markers: Option<EndMarkers>, out: &mut Effects) {
+        self.transactional.markers.extend(markers);
+        if !std::mem::replace(&mut self.transactional.markers_timer, true) {
+            self.wake_for(now + MARKER_PAUSE, TransactionTimer::Markers, out);
+        }
+    }
+
+    fn note_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut Effects) {
+        let mut effects = Default::default();
+        self.transactions.markers_written(now, markers, partitions, &mut effects);
+        self.apply_transactions(now, effects, out);
+    }
+
+    pub(super) fn on_transaction_reply(&mut self, now: Micros, request: &TransactionRequest, reply: &Reply, out: &mut Effects) {
+        match request {
+            TransactionRequest::AddPartitions { .. } => self.on_verified(now, reply, out),
+            TransactionRequest::WriteMarkers(markers) => {
+                let Ok(Response::Transaction(TransactionResponse::WriteMarkers(results))) = &reply.result else {
+                    return self.retry_markers(now, Some(markers.clone()), out);
+                };
+                // A newer coordinator has taken over, or the producer has gone on.
+                if results.iter().any(|(_, e)| matches!(e, ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced)) {
+                    return;
+                }
+                let (written, missing): (Vec<_>, Vec<_>) = results.iter().partition(|(_, error)| error.is_none());
+                if !missing.is_empty() {
+                    let partitions = missing.into_iter().map(|(partition, _)| partition.clone()).collect();
+                    self.retry_markers(now, Some(EndMarkers { partitions, ..markers.clone() }), out);
+                }
+                let written: Vec<TopicPartition> = written.into_iter().map(|(partition, _)| partition.clone()).collect();
+                self.note_written(now, markers, &written, out);
+            }
+            _ => {}
+        }
+    }
+
+    // ---- markers, at the leaders
+
+    fn write_markers(&mut self, now: Micros, ticket: Ticket, markers: &EndMarkers, out: &mut Effects) {
+        let EndMarkers { producer, commit, coordinator_epoch, .. } = *markers;
+        let marker = CoordinatorRecord::EndMarker { producer_id: producer.id, commit, coordinator_epoch };
+        let record = Record { id: None, key: None, value: None, timestamp_ms: now / MILLISECOND, coordinator: Some(Rc::new(marker)) };
+        let kind = if commit { BatchKind::Commit } else { BatchKind::Abort };
+        let batch = RecordBatch { producer_id: producer.id, producer_epoch: producer.epoch, kind, ..RecordBatch::new([record]) };
+        let strict = self.settings.transactions.refuses_late_markers && markers.bumps_epoch;
+        let mut statuses = Vec::with_capacity(markers.partitions.len());
+        for partition in &markers.partitions {
+            let known = self.replicas.get(partition).filter(|replica| replica.leader().is_some());
+            let refused = known.and_then(|replica| replica.log.producers.refuses_marker(producer, coordinator_epoch, strict));
+            let done = match refused {
+                Some(error) => Err(error),
+                None => self.append(partition, &batch, true, None, out),
+            };
+            if let Ok(appended) = &done
+                && &*partition.topic == OFFSETS_TOPIC
+            {
+                let append = self.groups.end_transaction(partition.partition, producer.id, commit);
+                self.await_append(WrittenFor::Append(append), partition, appended.last_offset + 1);
+            }
+            statuses.push(Status::new(partition, done, true));
+        }
+        let delayed = DelayedProduce { statuses, deadline: now + self.settings.request_timeout, markers: true };
+        self.await_produce(ticket, delayed, out);
+        for partition in &markers.partitions {
+            self.advance_high_watermark(now, partition, out);
+            self.complete_fetches(partition, out);
+            self.check_coordinator_appends(now, partition, out);
+        }
+    }
+
+    // ---- verification
+
+    /// Has the coordinator add the partitions that a request is the first of its transaction to write to. Then the request goes on.
+    pub(super) fn verify_transaction(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        let (id, producer, adds, wanted) = match &*incoming.request {
+            Request::Produce { transactional_id: Some(id), adds_partitions, batches, .. } => {
+                let first = batches.first().map(|(_, batch)| ProducerIdAndEpoch { id: batch.producer_id, epoch: batch.producer_epoch });
+                let Some(producer) = first else { return out.hang_up(incoming.ticket, true) };
+                (id.clone(), producer, *adds_partitions, batches.iter().map(|(partition, _)| partition.clone()).collect())
+            }
+            Request::Group(GroupRequest::TxnOffsetCommit { id, producer, group, adds_partition, .. }) => {
+                (id.clone(), *producer, *adds_partition, vec![TopicPartition::new(&OFFSETS_TOPIC.into(), self.groups.partition_for(group))])
+            }
+            _ => return,
+        };
+        let (partitions, refused) = (Vec::new(), Vec::new());
+        let mut verification = Verification { incoming, id, producer, partitions, refused, verify_only: !adds, since: now };
+        for partition in wanted {
+            let Some(replica) = self.replicas.get(&partition) else {
+                verification.refused.push((partition.clone(), self.missing_error(&partition)));
+                continue;
+            };
+            if replica.leader().is_none() {
+                verification.refused.push((partition, ErrorCode::NotLeaderOrFollower));
+            } else if replica.log.producers.get(producer.id).is_some_and(|known| producer.epoch < known.epoch) {
+                verification.refused.push((partition, ErrorCode::InvalidProducerEpoch));
+            } else if !replica.log.producers.has_transaction(producer) {
+                verification.partitions.push(partition);
+            }
+        }
+        if verification.partitions.is_empty() { self.go_on(now, verification, out) } else { self.ask_coordinator(now, verification, out) }
+    }
+
+    fn ask_coordinator(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
+        let Some(coordinator) = self.find_transaction_coordinator(now, &verification.id, out) else {
+            return self.refuse_all(now, verification, ErrorCode::CoordinatorNotAvailable, out);
+        };
+        let Verification { id, producer, partitions, verify_only, .. } = &verification;
+        let (id, partitions) = (id.clone(), partitions.clone());
+        let request = TransactionRequest::AddPartitions { id, producer: *producer, verify_only: *verify_only, partitions };
+        let call = out.call(NodeId(coordinator), Channel::Verification, Request::Transaction(request), self.settings.request_timeout);
+        self.transactional.asked.insert(call, verification);
+    }
+
+    fn on_verified(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        let Some(mut verification) = self.transactional.asked.remove(&reply.call) else { return };
+        let config = &self.settings.transactions;
+        let error = match &reply.result {
+            Ok(Response::Transaction(TransactionResponse::AddPartitions { error, missing })) => {
+                verification.refused.extend(missing.iter().map(|partition| (partition.clone(), ErrorCode::TransactionAbortable)));
+                *error
+            }
+            Ok(_) => ErrorCode::UnknownServerError,
+            Err(_) => ErrorCode::NetworkException,
+        };
+        let may_wait = !verification.verify_only && matches!(&*verification.incoming.request, Request::Produce { .. });
+        match error {
+            ErrorCode::None => self.go_on(now, verification, out),
+            // The last transaction is still ending; that takes only a moment.
+            ErrorCode::ConcurrentTransactions if may_wait && now - verification.since < config.add_partitions_backoff_max => {
+                if self.transactional.busy.is_empty() {
+                    self.wake_for(now + config.add_partitions_backoff, TransactionTimer::Verify, out);
+                }
+                self.transactional.busy.push(verification);
+            }
+            error => self.refuse_all(now, verification, error, out),
+        }
+    }
+
+    fn refuse_all(&mut self, now: Micros, mut verification: Verification, error: ErrorCode, out: &mut Effects) {
+        let partitions = std::mem::take(&mut verification.partitions);
+        verification.refused.extend(partitions.into_iter().map(|partition| (partition, error)));
+        self.go_on(now, verification, out);
+    }
+
+    /// The coordinator has answered, so the request is carried out except for what was refused.
+    fn go_on(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
+        use ErrorCode as E;
+        let Verification { incoming, mut refused, verify_only, .. } = verification;
+        match &*incoming.request {
+            Request::Produce { .. } => {
+                for (_, error) in &mut refused {
+                    *error = match *error {
+                        E::ProducerFenced => E::InvalidProducerEpoch,
+                        E::ConcurrentTransactions if verify_only => E::NotEnoughReplicas,
+                        // Producers repeat a request with this error without fetching metadata first (ReplicaManager.handleProduceAppend).
+                        E::NetworkException | E::CoordinatorLoadInProgress | E::CoordinatorNotAvailable | E::NotCoordinator => {
+                            E::NotEnoughReplicas
+                        }
+                        error => error,
+                    };
+                }
+                self.on_produce(now, &incoming, &refused, out);
+            }
+            Request::Group(request) => match refused.first() {
+                None => self.on_group(now, incoming.ticket, request, out),
+                Some((_, error)) => {
+                    let error = match error {
+                        E::ProducerFenced => E::InvalidProducerEpoch,
+                        E::NetworkException => E::CoordinatorLoadInProgress,
+                        E::NotLeaderOrFollower | E::KafkaStorageError => E::NotCoordinator,
+                        E::UnknownTopicOrPartition => E::CoordinatorNotAvailable,
+                        error => *error,
+                    };
+                    out.answer(incoming.ticket, Response::Group(Box::new(refusal(request, error))));
+                }
+            },
+            _ => {}
+        }
+    }
+}

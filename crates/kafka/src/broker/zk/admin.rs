@@ -1,0 +1,159 @@
+//! What administrators can ask of the controller of a ZooKeeper cluster (ZkAdminManager, AdminZkClient).
+
+use super::controller::ZkController;
+use super::partitions::Strategy;
+use crate::config;
+use crate::controller::configs::{check_configs, name_of, new_values, say_not_simulated};
+use crate::controller::placement::{self, LegacyStart};
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::ConfigResource;
+use crate::metadata::registration::NO_LEADER;
+use crate::metadata::znodes::ZkWrite;
+use crate::protocol::{AdminRequest, AlterConfigOp, CreatableTopic, ElectionType, Placement, Refused};
+use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
+use std::rc::Rc;
+
+impl ZkController {
+    pub(super) fn administer(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), Refused> {
+        let done = match request {
+            AdminRequest::CreateTopics(topics) => return topics.iter().try_for_each(|t| self.create_topic(t, out)),
+            AdminRequest::AlterConfigs { resource, configs } => return self.alter_configs(resource, configs, out),
+            AdminRequest::CreatePartitions { topic, count, replicas: None } => self.create_partitions(topic, *count),
+            AdminRequest::DeleteTopics(topics) => topics.iter().try_for_each(|t| self.delete_topic(t)),
+            AdminRequest::ElectLeaders { election, partition } => self.elect_leaders(*election, partition),
+            AdminRequest::AlterPartitionReassignments { partition, replicas } => self.reassign(partition, replicas.as_deref()),
+            // Requests that only KRaft has.
+            _ => Err(ErrorCode::UnsupportedVersion),
+        };
+        done.map_err(Refused::from)
+    }
+
+    fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), Refused> {
+        if self.image.topics.contains_key(&topic.topic) {
+            return Err(ErrorCode::TopicAlreadyExists.into());
+        }
+        let assignments = match &topic.placement {
+            Placement::Automatic { partitions, replication_factor } => {
+                let partitions = if *partitions == -1 { self.settings.num_partitions } else { *partitions };
+                let factor = if *replication_factor == -1 { self.settings.default_replication_factor } else { *replication_factor };
+                let start = LegacyStart::draw(self.image.brokers.len(), out.rng);
+                self.place(partitions, i32::from(factor), start)?
+            }
+            Placement::Manual(assignments) => {
+                let size = assignments.first().map_or(0, Vec::len);
+                for replicas in assignments {
+                    // Unlike KRaft, ZooKeeper mode doesn't check that the brokers exist.
+                    placement::check_manual_replicas(replicas, Some(size), &|_| true).map_err(|(error, _)| error)?;
+                }
+                if assignments.is_empty() {
+                    return Err(ErrorCode::InvalidPartitions.into());
+                }
+                assignments.clone()
+            }
+            Placement::Existing(_) => return Err(ErrorCode::UnsupportedVersion.into()),
+        };
+        if !is_valid_topic_name(&topic.topic) {
+            return Err(ErrorCode::InvalidTopicException.into());
+        }
+        check_configs(&ConfigResource::Topic(topic.topic.clone()), None, &topic.configs, &self.settings.server)?;
+        // Nobody chose the configuration of an internal topic.
+        if !is_internal(&topic.topic) {
+            say_not_simulated(config::Scope::Topic, &topic.configs, out);
+        }
+        let replication_factor = assignments.first().map_or(0, |a| a.len() as i32);
+        let id = TopicId(self.image.end_offset as u32);
+        for (name, value) in &topic.configs {
+            let resource = ConfigResource::Topic(topic.topic.clone());
+            self.write(ZkWrite::Config { resource, name: name.clone(), value: Some(value.clone()) });
+        }
+        let name = topic.topic.clone();
+        self.plan.facts.push(Fact::TopicCreated { topic: name.clone(), partitions: assignments.len() as i32, replication_factor });
+        self.write(ZkWrite::Topic { topic: name.clone(), id, assignments });
+        Ok(self.initialize_all(&name, 0)?)
+    }
+
+    /// Elects the first leaders of new partitions. The request times out if a partition has no live replica.
+    fn initialize_all(&mut self, topic: &Topic, from: i32) -> Result<(), ErrorCode> {
+        let mut all = true;
+        for partition in self.partitions_where(|p, _| p.topic == *topic && p.partition >= from) {
+            all &= self.initialize(&partition);
+        }
+        self.send_batch();
+        if all { Ok(()) } else { Err(ErrorCode::RequestTimedOut) }
+    }
+
+    fn place(&self, partitions: i32, replication_factor: i32, start: LegacyStart) -> Result<Vec<Vec<i32>>, ErrorCode> {
+        let brokers: Vec<_> = self.image.brokers.iter().map(|(id, b)| (*id, b.rack.clone())).collect();
+        let placed = placement::place_legacy(&brokers, partitions, replication_factor, start).map_err(|(error, _)| error)?;
+        Ok(placed.values().cloned().collect())
+    }
+
+    fn create_partitions(&mut self, topic: &Topic, count: i32) -> Result<(), ErrorCode> {
+        let t = self.image.topics.get(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        if t.partitions.iter().any(|r| !r.adding_replicas.is_empty() || !r.removing_replicas.is_empty()) {
+            return Err(ErrorCode::ReassignmentInProgress);
+        }
+        let (id, from) = (t.id, t.partitions.len() as i32);
+        if count <= from {
+            return Err(ErrorCode::InvalidPartitions);
+        }
+        let mut assignments: Vec<Vec<i32>> = t.partitions.iter().map(|r| r.replicas.clone()).collect();
+        let first = assignments.first().cloned().unwrap_or_default();
+        let index = self.image.brokers.keys().position(|broker| Some(broker) >= first.first()).unwrap_or(0) as u32;
+        let start = LegacyStart { index, shift: index, partition: from as u32 };
+        assignments.extend(self.place(count - from, first.len() as i32, start)?);
+        self.plan.facts.push(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
+        self.write(ZkWrite::Topic { topic: topic.clone(), id, assignments });
+        self.initialize_all(topic, from)
+    }
+
+    fn delete_topic(&mut self, topic: &Topic) -> Result<(), ErrorCode> {
+        if !self.image.topics.contains_key(topic) {
+            return Err(ErrorCode::UnknownTopicOrPartition);
+        }
+        if !self.deletions.iter().any(|d| d.topic == *topic) {
+            self.write(ZkWrite::DeleteTopic { topic: topic.clone() });
+            self.deletions.push(super::deletion::Deletion::new(topic.clone()));
+            self.resume_deletions();
+        }
+        Ok(())
+    }
+
+    fn alter_configs(&mut self, resource: &ConfigResource, ops: &[(Rc<str>, AlterConfigOp)], out: &mut Effects) -> Result<(), Refused> {
+        for (name, value) in new_values(&self.image, resource, ops, &self.settings.server, out)? {
+            self.write(ZkWrite::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
+            self.plan.facts.push(Fact::ConfigChanged { resource: name_of(resource), name: name.clone(), value: value.clone() });
+            if &*name == "unclean.leader.election.enable" && value.as_deref() == Some("true") {
+                let topic = match resource {
+                    ConfigResource::Topic(topic) => Some(topic),
+                    ConfigResource::Broker(_) | ConfigResource::Group(_) => None,
+                };
+                self.trigger_online(topic);
+            }
+        }
+        Ok(())
+    }
+
+    fn elect_leaders(&mut self, election: ElectionType, partition: &TopicPartition) -> Result<(), ErrorCode> {
+        let r = self.partition(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        if self.is_deleting(partition) {
+            return Err(ErrorCode::InvalidTopicException);
+        }
+        let (needed, strategy, otherwise) = match election {
+            ElectionType::Preferred => {
+                let needed = r.replicas.first() != Some(&r.leader);
+                (needed, Strategy::Preferred, ErrorCode::PreferredLeaderNotAvailable)
+            }
+            ElectionType::Unclean => {
+                let needed = r.leader == NO_LEADER || !self.is_live(r.leader);
+                (needed, Strategy::Offline { unclean: true }, ErrorCode::EligibleLeadersNotAvailable)
+            }
+        };
+        if !needed {
+            return Err(ErrorCode::ElectionNotNeeded);
+        }
+        self.elect(partition, strategy).map_err(|_| otherwise)
+    }
+}

@@ -1,0 +1,297 @@
+//! A broker's session with ZooKeeper, and what it does when a watch fires (ZooKeeperClient).
+
+use super::controller::{Event, ZkController};
+use crate::broker::{Broker, BrokerState};
+use crate::controller::ControllerSettings;
+use crate::effect::{Channel, Effects, Reply};
+use crate::fact::Fact;
+use crate::metadata::MetadataImage;
+use crate::metadata::registration::NO_LEADER;
+use crate::protocol::zk::{Seen, ZkRequest, ZkResponse};
+use crate::protocol::{Request, Response};
+use crate::timer::{BrokerTimer, ZkTimer};
+use crate::zookeeper::ZOOKEEPER;
+use crate::sim::{MILLISECOND, Micros, SECOND};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The longest pause before a client connects again (ZooKeeper's ClientCnxn).
+const RECONNECT_PAUSE: Micros = SECOND;
+/// How long a broker takes to notice that its session expired, and to stop what depends on it (KafkaController.Expire).
+const EXPIRED_PAUSE: Micros = 500 * MILLISECOND;
+/// The pause before a write without a response is repeated.
+const RETRY_PAUSE: Micros = 100 * MILLISECOND;
+/// How long a process takes to end after it closed its session.
+const END_PAUSE: Micros = 50 * MILLISECOND;
+
+/// A broker's configuration in ZooKeeper mode.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct ZkSettings {
+    pub session_timeout: Micros,
+    pub connection_timeout: Micros,
+    pub controlled_shutdown_max_retries: i32,
+    pub controlled_shutdown_retry_backoff: Micros,
+    pub leader_imbalance_per_broker_percentage: i32,
+    /// For the time that this broker is the controller.
+    pub controller: ControllerSettings,
+}
+
+/// The state of the connection to ZooKeeper.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Link {
+    Down,
+    /// It asks for a new session, or for its previous one.
+    Connecting,
+    Connected,
+}
+
+/// A broker's state in ZooKeeper mode; none of it survives the process.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct ZkClient {
+    pub settings: ZkSettings,
+    /// 0 if there is none.
+    pub session: u64,
+    /// The controller that sent the last UpdateMetadata, or -1.
+    pub controller_id: i32,
+    /// The highest controller epoch that it has seen.
+    pub controller_epoch: i32,
+    /// The controller's state, if this broker is the controller.
+    pub active: Option<Box<ZkController>>,
+    /// A delay at the first start, which makes sure that the same broker always becomes the controller.
+    pub delay: Micros,
+    /// The controlled shutdown is complete, and the broker serves no more requests.
+    pub closing: bool,
+    pub(super) shutdown_retries: i32,
+    link: Link,
+    number: u32,
+    connect_by: Micros,
+    seen: Seen,
+}
+
+impl ZkClient {
+    pub fn new(settings: ZkSettings) -> ZkClient {
+        ZkClient {
+            settings,
+            session: 0,
+            controller_id: -1,
+            controller_epoch: 0,
+            active: None,
+            delay: 0,
+            closing: false,
+            shutdown_retries: 0,
+            link: Link::Down,
+            number: 0,
+            connect_by: 0,
+            seen: Seen::default(),
+        }
+    }
+
+    fn read_timeout(&self) -> Micros {
+        self.settings.session_timeout * 2 / 3
+    }
+}
+
+impl Broker {
+    pub(in crate::broker) fn start_zk(&mut self, now: Micros, out: &mut Effects) {
+        let Some(zk) = &mut self.zk else { return };
+        zk.number += 1;
+        zk.connect_by = now + zk.delay + zk.settings.connection_timeout;
+        let (at, number) = (now + std::mem::take(&mut zk.delay), zk.number);
+        self.wake(at, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
+    }
+
+    pub(super) fn call_zk(&mut self, channel: Channel, request: ZkRequest, out: &mut Effects) {
+        let Some(zk) = &self.zk else { return };
+        out.call(ZOOKEEPER, channel, Request::Zk(request), zk.read_timeout());
+    }
+
+    pub(in crate::broker) fn on_zk_timer(&mut self, now: Micros, timer: ZkTimer, out: &mut Effects) {
+        let Some(zk) = &mut self.zk else { return };
+        match timer {
+            ZkTimer::Connect(number) if number == zk.number => self.connect_zk(now, out),
+            ZkTimer::Write => self.write_zk(out),
+            ZkTimer::Balance(epoch) => self.on_balance_timer(now, epoch, out),
+            ZkTimer::Send(broker) => self.send_control(now, broker, out),
+            ZkTimer::Shutdown => self.ask_controlled_shutdown(now, out),
+            ZkTimer::End => out.exit(),
+            ZkTimer::Connect(_) => {}
+        }
+    }
+
+    fn connect_zk(&mut self, now: Micros, out: &mut Effects) {
+        let Some(zk) = &mut self.zk else { return };
+        if self.state == BrokerState::Starting && now >= zk.connect_by {
+            // KafkaServer.startup fails with a ZooKeeperClientTimeoutException.
+            out.exit();
+            return;
+        }
+        zk.link = Link::Connecting;
+        let request = ZkRequest::Connect { session: zk.session, timeout: zk.settings.session_timeout };
+        self.call_zk(Channel::Heartbeat, request, out);
+    }
+
+    fn ping_zk(&mut self, out: &mut Effects) {
+        let Some(zk) = &self.zk else { return };
+        let request = ZkRequest::Ping { session: zk.session, seen: zk.seen, max_wait: zk.settings.session_timeout / 3 };
+        self.call_zk(Channel::Heartbeat, request, out);
+    }
+
+    /// Tries to create `/controller`. This always precedes the next ping on the same connection, so no watch can fire unnoticed in between.
+    pub(super) fn elect_controller(&mut self, out: &mut Effects) {
+        let Some(zk) = &self.zk else { return };
+        if zk.link == Link::Connected && zk.active.is_none() && self.epoch >= 0 && !zk.closing {
+            let request = ZkRequest::Elect { session: zk.session, broker: self.id };
+            self.call_zk(Channel::Heartbeat, request, out);
+        }
+    }
+
+    /// Handles ZooKeeper's response, or its absence.
+    pub(in crate::broker) fn on_zk_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        let Request::Zk(request) = &*reply.request else { return };
+        let Some(zk) = &mut self.zk else { return };
+        if request.session() != zk.session {
+            return;
+        }
+        let answer = match &reply.result {
+            Ok(Response::Zk(answer)) => answer,
+            _ => return self.on_zk_lost(now, request, out),
+        };
+        match &**answer {
+            ZkResponse::Session { session } => {
+                let is_new = zk.session != *session;
+                zk.session = *session;
+                zk.link = Link::Connected;
+                if is_new || self.epoch < 0 {
+                    let request = ZkRequest::Register { session: *session, broker: self.id, rack: self.rack.clone() };
+                    self.call_zk(Channel::Heartbeat, request, out);
+                } else {
+                    self.elect_controller(out);
+                    self.ping_zk(out);
+                    self.write_zk(out);
+                }
+            }
+            ZkResponse::Expired => self.on_session_expired(now, out),
+            ZkResponse::Closed => self.wake(now + END_PAUSE, BrokerTimer::Zk(ZkTimer::End), out),
+            ZkResponse::Registered { epoch, image } => self.on_zk_registered(*epoch, image, out),
+            ZkResponse::NodeExists => {
+                // The node belongs to the session of a killed process, so the start fails (KafkaZkClient.CheckedEphemeral).
+                out.fact(Fact::BrokerNodeExists { broker: self.id });
+                out.exit();
+            }
+            ZkResponse::Elected { controller_epoch, seen, image, deletions } => {
+                if zk.active.is_none() && !zk.closing {
+                    zk.seen.controller = seen.controller;
+                    zk.seen.brokers = seen.brokers;
+                    self.become_controller(now, *controller_epoch, image.clone(), deletions, out);
+                }
+            }
+            ZkResponse::NotElected => {}
+            ZkResponse::Watched { controller, seen, image, log_dirs } => {
+                let changed = zk.seen.controller != seen.controller;
+                let brokers_changed = zk.seen.brokers != seen.brokers;
+                let dirs_changed = zk.seen.log_dirs != seen.log_dirs;
+                let configs_changed = zk.seen.configs != seen.configs;
+                zk.seen = *seen;
+                if configs_changed {
+                    self.take_configs(image);
+                }
+                if changed && *controller == NO_LEADER {
+                    self.resign_controller(out);
+                    self.elect_controller(out);
+                } else if *controller != self.id {
+                    self.resign_controller(out);
+                } else {
+                    if brokers_changed {
+                        self.put_event(now, Event::BrokerChange { image: image.clone() }, out);
+                    }
+                    if dirs_changed {
+                        self.put_event(now, Event::LogDirsFailed { brokers: log_dirs.clone() }, out);
+                    }
+                }
+                self.ping_zk(out);
+            }
+            ZkResponse::Written => {
+                if let ZkRequest::Multi { writes, .. } = request {
+                    self.on_zk_written(now, writes, out);
+                }
+            }
+            ZkResponse::Noted => {}
+            ZkResponse::ControllerMoved => {
+                self.resign_controller(out);
+                self.elect_controller(out);
+            }
+        }
+    }
+
+    /// Connects again with the same session.
+    fn on_zk_lost(&mut self, now: Micros, request: &ZkRequest, out: &mut Effects) {
+        let Some(zk) = &mut self.zk else { return };
+        match request {
+            ZkRequest::Connect { .. } | ZkRequest::Register { .. } | ZkRequest::Elect { .. } | ZkRequest::Ping { .. } => {
+                zk.link = Link::Down;
+                zk.number += 1;
+                let number = zk.number;
+                self.wake(now + RECONNECT_PAUSE, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
+            }
+            ZkRequest::Multi { .. } => self.wake(now + RETRY_PAUSE, BrokerTimer::Zk(ZkTimer::Write), out),
+            ZkRequest::LogDirFailed { .. } => self.note_log_dir_failure(out),
+            ZkRequest::Close { .. } => out.exit(),
+        }
+    }
+
+    /// The session expired: the broker is no longer the controller, and registers again (KafkaController.Expire).
+    fn on_session_expired(&mut self, now: Micros, out: &mut Effects) {
+        self.resign_controller(out);
+        let Some(zk) = &mut self.zk else { return };
+        if zk.closing {
+            out.exit();
+            return;
+        }
+        zk.session = 0;
+        zk.seen = Seen::default();
+        zk.link = Link::Down;
+        zk.number += 1;
+        let number = zk.number;
+        self.wake(now + EXPIRED_PAUSE, BrokerTimer::Zk(ZkTimer::Connect(number)), out);
+    }
+
+    fn on_zk_registered(&mut self, epoch: i64, image: &Rc<MetadataImage>, out: &mut Effects) {
+        self.epoch = epoch;
+        self.fenced = false;
+        self.disk.clean_shutdown_epoch = None;
+        self.take_configs(image);
+        if self.state == BrokerState::Starting {
+            self.state = BrokerState::Running;
+            out.fact(Fact::BrokerRunning { broker: self.id });
+        }
+        self.elect_controller(out);
+        self.ping_zk(out);
+    }
+
+    /// Applies changed configurations of topics and brokers.
+    fn take_configs(&mut self, image: &MetadataImage) {
+        if self.image.configs != image.configs {
+            Rc::make_mut(&mut self.image).configs.clone_from(&image.configs);
+        }
+    }
+
+    /// Notifies the controller through ZooKeeper that a log directory failed (LogDirEventNotificationHandler).
+    pub(in crate::broker) fn note_log_dir_failure(&mut self, out: &mut Effects) {
+        let Some(zk) = &self.zk else { return };
+        let request = ZkRequest::LogDirFailed { session: zk.session, broker: self.id };
+        self.call_zk(Channel::Control, request, out);
+    }
+
+    /// Closes the session, which deletes its ephemeral nodes, and ends the process.
+    pub(in crate::broker) fn close_zk(&mut self, out: &mut Effects) {
+        self.resign_controller(out);
+        let Some(zk) = &mut self.zk else { return };
+        zk.closing = true;
+        if zk.link != Link::Connected {
+            out.exit();
+            return;
+        }
+        let request = ZkRequest::Close { session: zk.session };
+        self.call_zk(Channel::Control, request, out);
+    }
+}

@@ -1,0 +1,33 @@
+//! The cooperative sticky assignor: the target of the sticky assignor, in two rebalances for partitions that change owners.
+
+use super::{Assignment, Subscriber, Topics, sticky};
+use crate::record::TopicPartition;
+use crate::sim::SortedMap;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// The sticky target without the partitions that another member has to give up first (CooperativeStickyAssignor).
+pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
+    let sticky::Target { mut assignment, transferring } = sticky::target(topics, members);
+    let transferring = transferring.unwrap_or_else(|| changing_hands(members, &assignment));
+    for (partition, new_owner) in transferring {
+        if let Some(list) = assignment.get_mut(&new_owner) {
+            list.retain(|other| *other != partition);
+        }
+    }
+    assignment
+}
+
+/// The partitions that change owners, with their new owner.
+fn changing_hands(members: &[Subscriber], assignment: &Assignment) -> SortedMap<TopicPartition, Rc<str>> {
+    let mut added = SortedMap::new();
+    let mut revoked = BTreeSet::new();
+    for member in members {
+        let owned = &member.subscription.owned;
+        let assigned = assignment.get(&member.member_id).map_or(&[][..], Vec::as_slice);
+        added.extend(assigned.iter().filter(|p| !owned.contains(p)).map(|p| (p.clone(), member.member_id.clone())));
+        revoked.extend(owned.iter().filter(|p| !assigned.contains(p)));
+    }
+    added.retain(|partition, _| revoked.contains(partition));
+    added
+}

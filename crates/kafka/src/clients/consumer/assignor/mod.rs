@@ -1,0 +1,114 @@
+//! The classic partition assignors, which decide which member of a group reads which partition.
+
+pub mod cooperative_sticky;
+pub mod range;
+pub mod round_robin;
+pub mod sticky;
+
+use crate::java;
+use crate::protocol::subscription::Subscription;
+use crate::record::{Topic, TopicPartition};
+use crate::sim::SortedMap;
+use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// For each topic of a group, the racks of the replicas of each partition; empty if they aren't known.
+pub type Topics = SortedMap<Topic, Vec<BTreeSet<Rc<str>>>>;
+
+/// The partitions of each member, in the assignor's order.
+pub type Assignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
+
+/// A member of the group with its subscription.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Subscriber {
+    pub member_id: Rc<str>,
+    /// Only static members have one.
+    pub instance_id: Option<Rc<str>>,
+    pub subscription: Subscription,
+}
+
+/// An assignor, as named by `partition.assignment.strategy`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Assignor {
+    /// Consecutive partitions of each topic.
+    Range,
+    /// All partitions in turn.
+    RoundRobin,
+    /// Keeps partitions with their owners, though members give all of them up during a rebalance.
+    Sticky,
+    /// Keeps partitions with their owners; those that move are given up in one rebalance and assigned in the next.
+    CooperativeSticky,
+}
+
+impl Assignor {
+    pub const ALL: &'static [Assignor] = &[Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
+
+    /// Its name in the protocol.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Assignor::Range => "range",
+            Assignor::RoundRobin => "roundrobin",
+            Assignor::Sticky => "sticky",
+            Assignor::CooperativeSticky => "cooperative-sticky",
+        }
+    }
+
+    /// The name of its class, without the package.
+    pub const fn class(self) -> &'static str {
+        match self {
+            Assignor::Range => "RangeAssignor",
+            Assignor::RoundRobin => "RoundRobinAssignor",
+            Assignor::Sticky => "StickyAssignor",
+            Assignor::CooperativeSticky => "CooperativeStickyAssignor",
+        }
+    }
+
+    pub fn from_name(name: &str) -> Option<Assignor> {
+        Assignor::ALL.iter().copied().find(|assignor| assignor.name() == name)
+    }
+
+    /// Assigns the partitions of all subscribed topics; every member gets an entry. Topics without partitions count as unknown, and members
+    /// may be wrong about what they own.
+    pub fn assign(self, topics: &Topics, members: &[Subscriber]) -> Assignment {
+        let subscribed = |topic: &Topic| members.iter().any(|member| member.subscription.topics.contains(topic));
+        let known = topics.iter().filter(|(topic, partitions)| !partitions.is_empty() && subscribed(topic));
+        let topics: Topics = known.map(|(topic, partitions)| (topic.clone(), partitions.clone())).collect();
+        match self {
+            Assignor::Range => range::assign(&topics, members),
+            Assignor::RoundRobin => round_robin::assign(&topics, members),
+            Assignor::Sticky => sticky::assign(&topics, members),
+            Assignor::CooperativeSticky => cooperative_sticky::assign(&topics, members),
+        }
+    }
+}
+
+/// Static members by instance id, then dynamic ones by member id (AbstractPartitionAssignor.MemberInfo).
+fn member_order(a: &Subscriber, b: &Subscriber) -> Ordering {
+    match (&a.instance_id, &b.instance_id) {
+        (Some(a), Some(b)) => java::compare(a, b),
+        (Some(_), None) => Ordering::Less,
+        (None, Some(_)) => Ordering::Greater,
+        (None, None) => java::compare(&a.member_id, &b.member_id),
+    }
+}
+
+/// By topic, in Java's order of strings, then by partition.
+fn partition_order(a: &TopicPartition, b: &TopicPartition) -> Ordering {
+    java::compare(&a.topic, &b.topic).then(a.partition.cmp(&b.partition))
+}
+
+fn rack_of(member: &Subscriber) -> Option<&Rc<str>> {
+    member.subscription.rack.as_ref().filter(|rack| !rack.is_empty())
+}
+
+/// Whether racks make a difference: a member shares one with some replica, and not every partition is on all racks.
+fn use_racks(member_racks: &BTreeSet<&Rc<str>>, partitions: &[&BTreeSet<Rc<str>>]) -> bool {
+    let all: BTreeSet<&Rc<str>> = partitions.iter().flat_map(|racks| racks.iter()).collect();
+    !member_racks.is_disjoint(&all) && partitions.iter().any(|racks| racks.len() != all.len())
+}
+
+fn nothing_for_each(members: &[Subscriber]) -> Assignment {
+    members.iter().map(|member| (member.member_id.clone(), Vec::new())).collect()
+}

@@ -1,0 +1,25 @@
+//! The round robin assignor: the members get all partitions in turn.
+
+use super::{Assignment, Subscriber, Topics, member_order, nothing_for_each};
+use crate::java;
+use crate::record::TopicPartition;
+
+/// Goes by topic and partition, and skips members that aren't subscribed to the topic (RoundRobinAssignor).
+pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
+    let mut assignment = nothing_for_each(members);
+    let mut circle: Vec<&Subscriber> = members.iter().collect();
+    circle.sort_by(|a, b| member_order(a, b));
+    let mut sorted: Vec<_> = topics.iter().collect();
+    sorted.sort_by(|(a, _), (b, _)| java::compare(a, b));
+    let mut next = 0;
+    for (topic, partitions) in sorted {
+        for partition in 0..partitions.len() as i32 {
+            let subscribed =
+                (0..circle.len()).map(|step| (next + step) % circle.len()).find(|i| circle[*i].subscription.topics.contains(topic));
+            let Some(index) = subscribed else { break };
+            assignment.entry(circle[index].member_id.clone()).or_default().push(TopicPartition::new(topic, partition));
+            next = (index + 1) % circle.len();
+        }
+    }
+    assignment
+}

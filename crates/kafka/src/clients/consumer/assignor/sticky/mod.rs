@@ -1,0 +1,175 @@
+//! The sticky assignor: balanced, while members keep as many of their partitions as possible (AbstractStickyAssignor).
+
+mod constrained;
+mod general;
+
+use super::{Assignment, Subscriber, Topics, rack_of, use_racks};
+use crate::java;
+use crate::protocol::subscription;
+use crate::record::format::Fields;
+use crate::record::{Topic, TopicPartition};
+use crate::sim::SortedMap;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// The assignment to reach.
+pub(super) struct Target {
+    pub(super) assignment: Assignment,
+    /// The partitions that change owners with their new owner; `None` if that wasn't computed.
+    pub(super) transferring: Option<SortedMap<TopicPartition, Rc<str>>>,
+}
+
+/// What a member tells of its last assignment. It has given that up when it joins, so its subscription can't say (StickyAssignor).
+pub fn user_data((assignment, generation): &(Vec<TopicPartition>, i32)) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    subscription::put_partitions(assignment, &mut bytes);
+    bytes.extend(generation.to_be_bytes());
+    bytes
+}
+
+/// Reads what [`user_data`] has written.
+pub fn last_assignment(user_data: &[u8], known: &[Topic]) -> Option<(Vec<TopicPartition>, i32)> {
+    let mut fields = Fields(user_data);
+    Some((subscription::partitions(&mut fields, known)?, fields.int32()?))
+}
+
+/// Assigns every partition of `topics`; each topic has partitions and subscribers.
+pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
+    target(topics, members).assignment
+}
+
+pub(super) fn target(topics: &Topics, members: &[Subscriber]) -> Target {
+    let group = Group::new(topics, members);
+    let claims = Claims::new(&group);
+    let (lists, transferring) = if group.subscriptions_equal() {
+        let (lists, transferring) = constrained::build(&group, claims);
+        (lists, Some(transferring))
+    } else {
+        (general::build(&group, claims), None)
+    };
+    let id = |member: usize| group.members[member].member_id.clone();
+    Target {
+        assignment: lists.into_iter().enumerate().map(|(member, list)| (id(member), list)).collect(),
+        transferring: transferring.map(|all| all.into_iter().map(|(partition, member)| (partition, id(member))).collect()),
+    }
+}
+
+/// The members in the iteration order of Java's `HashMap` of their ids, and their topics.
+struct Group<'a> {
+    topics: &'a Topics,
+    members: Vec<&'a Subscriber>,
+    /// The position of each member when sorted by id.
+    rank: Vec<usize>,
+    rack_aware: bool,
+    members_in_rack: SortedMap<&'a Rc<str>, usize>,
+}
+
+impl<'a> Group<'a> {
+    fn new(topics: &'a Topics, members: &'a [Subscriber]) -> Self {
+        let hashed = members.iter().map(|member| (java::string_hash(&member.member_id), member));
+        let members = java::hash_map_order(hashed, java::DEFAULT_CAPACITY);
+        let mut by_id: Vec<usize> = (0..members.len()).collect();
+        by_id.sort_by(|a, b| java::compare(&members[*a].member_id, &members[*b].member_id));
+        let mut rank = vec![0; members.len()];
+        for (place, member) in by_id.into_iter().enumerate() {
+            rank[member] = place;
+        }
+        let mut members_in_rack: SortedMap<&Rc<str>, usize> = SortedMap::new();
+        for rack in members.iter().filter_map(|member| rack_of(member)) {
+            *members_in_rack.entry(rack).or_default() += 1;
+        }
+        let racks: BTreeSet<&Rc<str>> = members_in_rack.keys().copied().collect();
+        let rack_aware = use_racks(&racks, &topics.values().flatten().collect::<Vec<_>>());
+        Group { topics, members, rank, rack_aware, members_in_rack }
+    }
+
+    /// Whether all members subscribe to the same topics. Like Kafka, this starts with the first member that has a subscription.
+    fn subscriptions_equal(&self) -> bool {
+        let mut wanted: BTreeSet<&Topic> = BTreeSet::new();
+        self.members.iter().all(|member| {
+            let topics = &member.subscription.topics;
+            if wanted.is_empty() {
+                wanted.extend(topics);
+                return true;
+            }
+            topics.len() == wanted.len() && topics.iter().all(|topic| wanted.contains(topic))
+        })
+    }
+
+    fn generation(&self, member: usize) -> i32 {
+        self.members[member].subscription.generation
+    }
+
+    fn partition_count(&self) -> usize {
+        self.topics.values().map(Vec::len).sum()
+    }
+
+    /// All partitions of these topics, in the given order.
+    fn partitions<'t>(&self, topics: impl IntoIterator<Item = &'t Topic>) -> Vec<TopicPartition> {
+        let of_topic = |topic: &Topic| {
+            let count = self.topics.get(topic).map_or(0, Vec::len) as i32;
+            (0..count).map(|partition| TopicPartition::new(topic, partition)).collect::<Vec<_>>()
+        };
+        topics.into_iter().flat_map(of_topic).collect()
+    }
+
+    fn racks_of(&self, partition: &TopicPartition) -> Option<&BTreeSet<Rc<str>>> {
+        self.topics.get(&partition.topic)?.get(usize::try_from(partition.partition).ok()?)
+    }
+
+    /// The member's rack, if racks matter.
+    fn rack(&self, member: usize) -> Option<&Rc<str>> {
+        rack_of(self.members[member]).filter(|_| self.rack_aware)
+    }
+
+    fn in_rack(&self, member: usize, partition: &TopicPartition) -> bool {
+        self.rack(member).is_some_and(|rack| self.racks_of(partition).is_some_and(|racks| racks.contains(rack)))
+    }
+
+    /// Whether racks matter and the member's rack has no replica.
+    fn racks_mismatch(&self, member: usize, partition: &TopicPartition) -> bool {
+        self.rack(member).is_some() && !self.in_rack(member, partition)
+    }
+
+    /// How many members have a replica of this partition in their rack.
+    fn members_near(&self, partition: &TopicPartition) -> usize {
+        let racks = self.racks_of(partition).into_iter().flatten();
+        racks.filter_map(|rack| self.members_in_rack.get(rack)).sum()
+    }
+}
+
+/// What each member claims to own. Of two claims the later generation counts; within one generation, neither does.
+struct Claims {
+    owned: Vec<Vec<TopicPartition>>,
+    /// Partitions that were claimed twice in one generation.
+    disputed: BTreeSet<TopicPartition>,
+}
+
+impl Claims {
+    fn new(group: &Group<'_>) -> Self {
+        let mut claims = Claims { owned: vec![Vec::new(); group.members.len()], disputed: BTreeSet::new() };
+        let mut owner: SortedMap<&TopicPartition, usize> = SortedMap::new();
+        for (member, joined) in group.members.iter().enumerate() {
+            // Kafka checks only the topic. If a topic was recreated with fewer partitions, members would keep partitions that don't exist.
+            for partition in joined.subscription.owned.iter().filter(|p| group.racks_of(p).is_some()) {
+                let Some(other) = owner.get(partition).copied() else {
+                    claims.owned[member].push(partition.clone());
+                    owner.insert(partition, member);
+                    continue;
+                };
+                let (mine, others) = (group.generation(member), group.generation(other));
+                if mine < others {
+                    continue;
+                }
+                if mine == others {
+                    claims.disputed.insert(partition.clone());
+                } else {
+                    claims.owned[member].push(partition.clone());
+                }
+                claims.owned[other].retain(|p| p != partition);
+                owner.insert(partition, member);
+            }
+        }
+        claims
+    }
+}

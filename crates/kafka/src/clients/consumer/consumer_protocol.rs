@@ -1,0 +1,307 @@
+//! A member of a group with the consumer protocol of KIP-848 (`ConsumerMembershipManager`, `ConsumerHeartbeatRequestManager`): it reports
+//! with heartbeats, is told its assignment, and takes it on while the application polls.
+
+use super::membership::{CommitPurpose, MemberState, Membership};
+use super::{Consumer, FetchState, Position, Subscription};
+use crate::effect::{Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::protocol::Response;
+use crate::protocol::group::{ConsumerGroupHeartbeat, GroupRequest, GroupResponse};
+use crate::record::{Topic, TopicPartition};
+use crate::sim::rng::Rng;
+use crate::sim::{MILLISECOND, Micros};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// What the member does next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Phase {
+    Joining,
+    Stable,
+    /// It has a new assignment that it has not taken on yet.
+    Reconciling,
+    /// It has to tell the coordinator what it owns now.
+    Acknowledging,
+    /// It left because nobody called `poll()`, and joins again with the next call.
+    Stale,
+    /// An error that only a new consumer gets over.
+    Fatal,
+}
+
+/// An assignment with a number that tells it from a former one with the same partitions (`LocalAssignment`).
+type Assignment = (u32, Vec<TopicPartition>);
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct ConsumerProtocol {
+    /// `group.remote.assignor`.
+    assignor: Option<Rc<str>>,
+    phase: Phase,
+    /// What the coordinator wants it to have, and what it has.
+    target: Option<Assignment>,
+    current: Option<Assignment>,
+    /// The assignment it is taking on while its positions are being committed.
+    taking_on: Option<Assignment>,
+    /// Told by the coordinator.
+    heartbeat_interval: Micros,
+    /// The subscription and the assignment that the coordinator knows.
+    sent: (Option<Vec<Topic>>, Option<Assignment>),
+    /// Whether the next heartbeat has to tell everything, because the last one failed.
+    tell_all: bool,
+}
+
+impl ConsumerProtocol {
+    pub(super) fn new(assignor: Option<Rc<str>>) -> Self {
+        ConsumerProtocol {
+            assignor,
+            phase: Phase::Joining,
+            target: None,
+            current: None,
+            taking_on: None,
+            heartbeat_interval: 0,
+            sent: (None, None),
+            tell_all: true,
+        }
+    }
+
+    fn rejoin(&mut self, phase: Phase) {
+        *self = ConsumerProtocol { phase, heartbeat_interval: self.heartbeat_interval, ..ConsumerProtocol::new(self.assignor.take()) };
+    }
+
+    /// Whether it can still leave the group.
+    pub(super) fn is_member(&self) -> bool {
+        !matches!(self.phase, Phase::Stale | Phase::Fatal)
+    }
+}
+
+/// A member id as clients choose it: a UUID in 22 letters and digits.
+pub(super) fn new_member_id(rng: &mut Rng) -> Rc<str> {
+    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    let (high, low) = (rng.draw(), rng.draw());
+    let bits = u128::from(high) << 64 | u128::from(low);
+    (0..22).map(|at| char::from(LETTERS[(bits >> (at * 6)) as usize % 64])).collect::<String>().into()
+}
+
+impl Membership {
+    /// Leaves its epoch, so that commits no longer name one.
+    fn lose_epoch(&mut self, phase: Phase) {
+        self.generation = -1;
+        self.state = MemberState::Unjoined;
+        if let Some(protocol) = &mut self.consumer_protocol {
+            protocol.rejoin(phase);
+        }
+    }
+}
+
+impl Consumer {
+    /// Does what the consumer protocol needs. Returns when to call it again.
+    pub(super) fn poll_consumer_protocol(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+        let (polling, closing) = (self.polls_now(), self.closing);
+        let protocol = self.membership.as_mut()?.consumer_protocol.as_mut()?;
+        if protocol.phase == Phase::Stale && polling {
+            protocol.phase = Phase::Joining;
+        }
+        if closing || !protocol.is_member() {
+            return None;
+        }
+        if protocol.phase == Phase::Reconciling && polling {
+            self.reconcile(now, out);
+        }
+        let m = self.membership.as_ref()?;
+        let protocol = m.consumer_protocol.as_ref()?;
+        if m.coordinator.is_none() || m.heartbeat.is_some() {
+            return None;
+        }
+        let at_once = matches!(protocol.phase, Phase::Joining | Phase::Acknowledging);
+        let at = if at_once { m.join_at } else { m.heartbeat_at.max(m.join_at) };
+        if at > now {
+            return Some(at);
+        }
+        self.send_heartbeat(now, out);
+        None
+    }
+
+    fn send_heartbeat(&mut self, now: Micros, out: &mut Effects) {
+        let Subscription::Topics(topics) = &self.subscription else { return };
+        let mut topics = topics.clone();
+        topics.sort();
+        topics.dedup();
+        let Some(m) = &mut self.membership else { return };
+        let Some(protocol) = &mut m.consumer_protocol else { return };
+        let joins = protocol.phase == Phase::Joining;
+        let all = joins || protocol.tell_all;
+        let heartbeat = ConsumerGroupHeartbeat {
+            group: m.group.clone(),
+            member_id: m.member_id.clone(),
+            epoch: if joins { 0 } else { m.generation },
+            instance_id: self.config.group_instance_id.clone(),
+            client_id: self.client_id.clone(),
+            rebalance_timeout_ms: all.then(|| i32::try_from(self.config.max_poll_interval / MILLISECOND).unwrap_or(i32::MAX)),
+            regex: None,
+            topics: (all || protocol.sent.0.as_ref() != Some(&topics)).then(|| topics.clone()),
+            assignor: protocol.assignor.clone().filter(|_| all),
+            owned: (all || protocol.sent.1 != protocol.current)
+                .then(|| protocol.current.as_ref().map(|(_, partitions)| partitions.clone()).unwrap_or_default()),
+        };
+        protocol.sent = (Some(topics), protocol.current.clone());
+        protocol.tell_all = false;
+        if protocol.phase == Phase::Acknowledging {
+            protocol.phase = if protocol.current == protocol.target { Phase::Stable } else { Phase::Reconciling };
+        }
+        m.heartbeat_at = now + protocol.heartbeat_interval;
+        let call = self.control(out, GroupRequest::ConsumerGroupHeartbeat(Box::new(heartbeat)), self.config.client.request_timeout);
+        if let Some(m) = &mut self.membership {
+            m.heartbeat = call;
+        }
+    }
+
+    /// Takes on the new assignment: commits, gives up what is no longer its own, and adds the rest (`AbstractMembershipManager.maybeReconcile`).
+    fn reconcile(&mut self, now: Micros, out: &mut Effects) {
+        let Some(protocol) = self.membership.as_mut().and_then(|m| m.consumer_protocol.as_mut()) else { return };
+        let Some(target) = protocol.taking_on.clone().or_else(|| protocol.target.clone()) else { return };
+        if protocol.taking_on.is_none() {
+            protocol.taking_on = Some(target.clone());
+            // Nothing is read from these any more, or the next owner would read it again.
+            self.giving_up = self.positions.keys().filter(|partition| !target.1.contains(partition)).cloned().collect();
+            if self.config.auto_commit {
+                self.start_commit(now, CommitPurpose::Revoking, out);
+            }
+        }
+        let Some(m) = self.membership.as_mut().filter(|m| !m.has_commit(CommitPurpose::Revoking)) else { return };
+        m.commit_at = now + self.config.auto_commit_interval;
+        let (group, generation) = (m.group.clone(), m.generation);
+        if let Some(protocol) = &mut m.consumer_protocol {
+            protocol.taking_on = None;
+            protocol.current = Some(target.clone());
+            protocol.phase = Phase::Acknowledging;
+        }
+        let revoked = std::mem::take(&mut self.giving_up);
+        if !revoked.is_empty() {
+            self.positions.retain(|partition, _| !revoked.contains(partition));
+            out.fact(Fact::PartitionsRevoked { group: group.clone(), partitions: revoked });
+        }
+        let added: Vec<TopicPartition> = target.1.iter().filter(|partition| !self.positions.contains_key(*partition)).cloned().collect();
+        for partition in &added {
+            self.metadata.want(&partition.topic);
+            self.positions.insert(partition.clone(), Position::new(FetchState::Initializing));
+        }
+        if !added.is_empty() {
+            out.fact(Fact::PartitionsAssigned { group, generation, partitions: target.1 });
+        }
+    }
+
+    /// Gives up all partitions without a commit, because they belong to others by now.
+    fn lose_partitions(&mut self, out: &mut Effects) {
+        self.giving_up.clear();
+        let partitions: Vec<TopicPartition> = std::mem::take(&mut self.positions).into_iter().map(|(partition, _)| partition).collect();
+        if let Some(m) = &mut self.membership {
+            // Without partitions there is nothing to commit, and that is no error.
+            m.commits.retain(|commit| commit.call.is_some() && commit.purpose != CommitPurpose::Revoking);
+            if !partitions.is_empty() {
+                out.fact(Fact::PartitionsRevoked { group: m.group.clone(), partitions });
+            }
+        }
+    }
+
+    /// Leaves the group because nobody calls `poll()`.
+    pub(super) fn leave_stale(&mut self, out: &mut Effects) {
+        if let Some(leave) = self.leave_heartbeat() {
+            self.control(out, leave, self.config.client.request_timeout);
+        }
+        if let Some(m) = &mut self.membership {
+            m.heartbeat = None;
+            m.lose_epoch(Phase::Stale);
+        }
+        self.lose_partitions(out);
+    }
+
+    /// The heartbeat with which it leaves: static members only for a while.
+    pub(super) fn leave_heartbeat(&self) -> Option<GroupRequest> {
+        let m = self.membership.as_ref()?;
+        Some(GroupRequest::ConsumerGroupHeartbeat(Box::new(ConsumerGroupHeartbeat {
+            group: m.group.clone(),
+            member_id: m.member_id.clone(),
+            epoch: if self.config.group_instance_id.is_some() { -2 } else { -1 },
+            instance_id: self.config.group_instance_id.clone(),
+            client_id: self.client_id.clone(),
+            rebalance_timeout_ms: None,
+            topics: None,
+            regex: None,
+            assignor: None,
+            owned: None,
+        })))
+    }
+
+    pub(super) fn on_consumer_heartbeat(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        let Some(m) = &mut self.membership else { return };
+        if m.leave == Some(reply.call) {
+            m.left = true;
+        }
+        if m.heartbeat != Some(reply.call) {
+            return;
+        }
+        m.heartbeat = None;
+        let Some(protocol) = &mut m.consumer_protocol else { return };
+        match (reply.group(), &reply.result) {
+            (Some(GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, heartbeat_interval_ms, assignment }), _) => {
+                m.generation = *epoch;
+                m.state = MemberState::Stable;
+                let interval = i64::from(*heartbeat_interval_ms) * MILLISECOND;
+                if interval != protocol.heartbeat_interval {
+                    protocol.heartbeat_interval = interval;
+                    m.heartbeat_at = now + interval;
+                }
+                if let Some(assignment) = assignment {
+                    protocol.take_target(assignment);
+                }
+            }
+            (Some(GroupResponse::ConsumerGroupHeartbeat { error, .. }), _) | (_, Ok(Response::Error(error))) => {
+                let error = *error;
+                self.on_heartbeat_error(now, error, out);
+            }
+            _ => {
+                protocol.tell_all = true;
+                m.join_at = now + self.config.client.retry_backoff;
+                m.coordinator = None;
+            }
+        }
+    }
+
+    fn on_heartbeat_error(&mut self, now: Micros, error: ErrorCode, out: &mut Effects) {
+        use ErrorCode as E;
+        let Some(m) = &mut self.membership else { return };
+        match error {
+            E::NotCoordinator | E::CoordinatorNotAvailable | E::CoordinatorLoadInProgress => {
+                m.join_at = now + self.config.client.retry_backoff;
+                if let Some(protocol) = &mut m.consumer_protocol {
+                    protocol.tell_all = true;
+                }
+                if error != E::CoordinatorLoadInProgress {
+                    m.coordinator = None;
+                }
+            }
+            // It joins again with nothing.
+            E::FencedMemberEpoch | E::UnknownMemberId => {
+                m.lose_epoch(Phase::Joining);
+                self.lose_partitions(out);
+            }
+            _ => {
+                m.lose_epoch(Phase::Fatal);
+                self.lose_partitions(out);
+                self.fail(error.seen(), out);
+            }
+        }
+    }
+}
+
+impl ConsumerProtocol {
+    fn take_target(&mut self, partitions: &[TopicPartition]) {
+        let number = match &self.target {
+            Some((_, known)) if known == partitions => return,
+            Some((number, _)) => number.wrapping_add(1),
+            None => 0,
+        };
+        self.target = Some((number, partitions.to_vec()));
+        self.phase = Phase::Reconciling;
+    }
+}

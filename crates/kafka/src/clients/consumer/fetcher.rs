@@ -1,0 +1,507 @@
+//! Positions and the requests that move them: Fetch, ListOffsets and OffsetForLeaderEpoch (`SubscriptionState`, `Fetcher`, `OffsetFetcher`).
+
+use super::{Consumer, OffsetReset};
+use crate::effect::{CallId, Effects, Reply};
+use crate::errors::{ErrorCode, Exception};
+use crate::fact::Fact;
+use crate::protocol::{ListedOffset, FetchPartition, FetchRequest, FetchedPartition, OffsetQuery, Request, Response};
+use crate::record::{BatchKind, Record, TopicPartition};
+use crate::sim::{Few, MILLISECOND, Micros, NodeId, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeSet, VecDeque};
+use std::rc::Rc;
+
+/// The state of a partition's position (`SubscriptionState.FetchStates`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum FetchState {
+    /// The committed offset is not known yet.
+    Initializing,
+    /// ListOffsets will find the offset that `auto.offset.reset` asks for.
+    AwaitReset,
+    /// The leader has changed. OffsetForLeaderEpoch will tell whether the log was truncated below the position (KIP-320).
+    AwaitValidation,
+    /// The position is valid.
+    Fetching,
+}
+
+/// An assigned partition.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Position {
+    pub state: FetchState,
+    /// The next offset to read. Not valid while `Initializing` or in `AwaitReset`.
+    pub offset: i64,
+    /// The leader epoch of the last record read, or -1.
+    pub offset_epoch: i32,
+    /// From the last fetch response, or -1.
+    pub high_watermark: i64,
+    leader: Option<(NodeId, i32)>,
+    /// The follower to read from, and until when (KIP-392).
+    preferred: Option<(NodeId, Micros)>,
+    asking: Option<CallId>,
+    retry_at: Micros,
+    /// What every `poll()` throws until it is moved, as there is no `auto.offset.reset`.
+    pub(super) raises: Option<Exception>,
+}
+
+impl Position {
+    pub(super) fn new(state: FetchState) -> Self {
+        Position {
+            state,
+            offset: -1,
+            offset_epoch: -1,
+            high_watermark: -1,
+            leader: None,
+            preferred: None,
+            asking: None,
+            retry_at: 0,
+            raises: None,
+        }
+    }
+
+    /// The position, if it is valid.
+    pub fn known(&self) -> Option<i64> {
+        matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation).then_some(self.offset)
+    }
+
+    /// Records between the position and the high watermark.
+    pub fn lag(&self) -> Option<i64> {
+        let position = self.known()?;
+        (self.high_watermark >= 0).then(|| (self.high_watermark - position).max(0))
+    }
+
+    pub(super) fn reset(&mut self) {
+        self.state = FetchState::AwaitReset;
+        self.asking = None;
+    }
+
+    /// Moves the position. With an `offset_epoch` of -1, it is not validated when the leader changes.
+    pub(super) fn seek(&mut self, offset: i64, offset_epoch: i32) {
+        self.state = FetchState::Fetching;
+        self.offset = offset;
+        self.offset_epoch = offset_epoch;
+        self.leader = None;
+        self.asking = None;
+        self.retry_at = 0;
+        self.raises = None;
+    }
+}
+
+/// A record that the application has received.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ReadRecord {
+    pub partition: TopicPartition,
+    pub offset: i64,
+    pub record: Record,
+    /// How often it was received before, since the last `read`.
+    pub again: usize,
+    /// How often a share group has delivered it; 1 for other consumers.
+    pub deliveries: i32,
+}
+
+/// The most records kept until they are read.
+const RECEIVED_LIMIT: usize = 10_000;
+
+/// Records per chunk. Full chunks never change, so snapshots can share them.
+const RECEIVED_CHUNK: usize = 128;
+
+/// The received records, up to a limit.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct Received {
+    sealed: VecDeque<Rc<[ReadRecord]>>,
+    active: Vec<ReadRecord>,
+    /// How many records at the front have been dropped, though their chunk is still there.
+    skipped: usize,
+    /// The offset after the furthest record kept, by partition. Anything from there on is received for the first time.
+    ahead: SortedMap<TopicPartition, i64>,
+    forgotten: u64,
+    total: u64,
+}
+
+impl Received {
+    /// The records received since the last [`Received::take`], oldest first.
+    pub fn kept(&self) -> impl Iterator<Item = &ReadRecord> {
+        self.sealed.iter().flat_map(|chunk| chunk.iter()).chain(&self.active).skip(self.skipped)
+    }
+
+    fn push(&mut self, partition: &TopicPartition, offset: i64, record: Record) {
+        self.push_delivery(partition, offset, record, 1);
+    }
+
+    pub(in crate::clients) fn push_delivery(&mut self, partition: &TopicPartition, offset: i64, record: Record, deliveries: i32) {
+        self.total += 1;
+        let mut again = 0;
+        match self.ahead.get_mut(partition) {
+            Some(ahead) if offset >= *ahead => *ahead = offset + 1,
+            Some(_) => again = self.kept().filter(|r| r.offset == offset && r.partition == *partition).count(),
+            None => {
+                self.ahead.insert(partition.clone(), offset + 1);
+            }
+        }
+        self.active.push(ReadRecord { partition: partition.clone(), offset, record, again, deliveries });
+        if self.active.len() == RECEIVED_CHUNK {
+            self.sealed.push_back(std::mem::take(&mut self.active).into());
+        }
+        if self.sealed.len() * RECEIVED_CHUNK + self.active.len() - self.skipped > RECEIVED_LIMIT {
+            self.skipped += 1;
+            self.forgotten += 1;
+            if self.skipped == RECEIVED_CHUNK {
+                self.sealed.pop_front();
+                self.skipped = 0;
+            }
+        }
+    }
+
+    /// Takes the records received since the last call, ordered by partition and offset, without duplicates.
+    pub fn take(&mut self) -> Vec<ReadRecord> {
+        let taken: SortedMap<_, _> = self.kept().map(|r| ((r.partition.clone(), r.offset), r.clone())).collect();
+        self.sealed.clear();
+        self.active.clear();
+        self.skipped = 0;
+        self.ahead.clear();
+        self.forgotten = 0;
+        taken.into_iter().map(|(_, record)| record).collect()
+    }
+
+    /// How many records were dropped since the last [`Received::take`].
+    pub fn forgotten(&self) -> u64 {
+        self.forgotten
+    }
+
+    /// All records ever received.
+    pub fn total(&self) -> u64 {
+        self.total
+    }
+}
+
+impl Consumer {
+    /// Sends the requests that positions need. Returns when to call it again.
+    pub(super) fn poll_positions(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+        if self.closing || self.revoking || !self.polls_now() {
+            return None;
+        }
+        let mut next: Option<Micros> = None;
+        let mut sooner = |at: Micros| next = Some(next.map_or(at, |n| n.min(at)));
+        let mut resets: SortedMap<NodeId, Vec<(TopicPartition, i32, OffsetQuery)>> = SortedMap::new();
+        let mut checks: SortedMap<NodeId, Vec<(TopicPartition, i32, i32)>> = SortedMap::new();
+        let mut fetches: SortedMap<NodeId, Few<FetchPartition>> = SortedMap::new();
+        let (mut leaderless, mut failed) = (false, None);
+        // With the consumer protocol nothing is fetched before the committed offsets of every partition are known
+        // (`ApplicationEventProcessor.process(AsyncPollEvent)`). They may be pending in a transaction.
+        let has_new = self.positions.values().any(|position| position.state == FetchState::Initializing);
+        // Nor is anything fetched while a partition has no offset and no policy for one: every `poll()` throws before it gets there.
+        let has_lost = self.config.auto_offset_reset == OffsetReset::None
+            && self.positions.values().any(|position| position.state == FetchState::AwaitReset);
+        let stalls = has_lost || has_new && self.membership.as_ref().is_some_and(|m| m.consumer_protocol.is_some());
+        for (partition, position) in &mut self.positions {
+            if position.state == FetchState::Initializing || position.asking.is_some() || self.giving_up.contains(partition) {
+                continue;
+            }
+            let known = self.metadata.leader(partition);
+            let Some((leader, epoch)) = known else {
+                leaderless = true;
+                continue;
+            };
+            if position.leader != known {
+                position.leader = known;
+                position.preferred = None;
+                if position.state == FetchState::Fetching && position.offset_epoch >= 0 {
+                    position.state = FetchState::AwaitValidation;
+                }
+            }
+            position.preferred = position.preferred.filter(|(_, until)| *until > now);
+            let read_from = position.preferred.filter(|_| position.state == FetchState::Fetching).map_or(leader, |(follower, _)| follower);
+            let at = position.retry_at.max(self.metadata.ready_at(read_from));
+            if at > now {
+                sooner(at);
+                continue;
+            }
+            match position.state {
+                FetchState::Initializing => {}
+                FetchState::AwaitReset => {
+                    let query = match self.config.auto_offset_reset {
+                        OffsetReset::Earliest => OffsetQuery::Earliest,
+                        OffsetReset::Latest => OffsetQuery::Latest,
+                        OffsetReset::ByDuration(span) => OffsetQuery::At((now - span) / MILLISECOND),
+                        OffsetReset::None => {
+                            failed = Some(Exception::NoOffsetForPartition);
+                            position.raises = failed;
+                            position.retry_at = now + self.config.client.retry_backoff_max;
+                            sooner(position.retry_at);
+                            continue;
+                        }
+                    };
+                    resets.entry(leader).or_default().push((partition.clone(), epoch, query));
+                }
+                FetchState::AwaitValidation => checks.entry(leader).or_default().push((partition.clone(), epoch, position.offset_epoch)),
+                FetchState::Fetching if stalls || self.fetching.contains_key(&read_from) => {}
+                FetchState::Fetching => fetches.entry(read_from).or_default().push(FetchPartition {
+                    partition: partition.clone(),
+                    topic_id: self.metadata.topic(&partition.topic).map(|view| view.id).unwrap_or_default(),
+                    current_leader_epoch: epoch,
+                    fetch_offset: position.offset,
+                    last_fetched_epoch: -1,
+                    log_start_offset: -1,
+                }),
+            }
+        }
+        if leaderless {
+            self.metadata.request_update();
+        }
+        if let Some(error) = failed {
+            self.fail(error, out);
+        }
+        let timeout = self.config.client.request_timeout;
+        for (leader, partitions) in resets {
+            let asked: Vec<TopicPartition> = partitions.iter().map(|(p, ..)| p.clone()).collect();
+            let call = self.metadata.call(out, leader, Request::ListOffsets { isolation: self.config.isolation, partitions }, timeout);
+            self.ask(&asked, call);
+        }
+        for (leader, partitions) in checks {
+            let asked: Vec<TopicPartition> = partitions.iter().map(|(p, ..)| p.clone()).collect();
+            let call = self.metadata.call(out, leader, Request::OffsetForLeaderEpoch { partitions }, timeout);
+            self.ask(&asked, call);
+        }
+        for (leader, partitions) in fetches {
+            let mut fetch = FetchRequest {
+                replica: None,
+                max_wait: self.config.fetch_max_wait,
+                min_bytes: self.config.fetch_min_bytes,
+                max_bytes: self.config.fetch_max_bytes,
+                partition_max_bytes: self.config.max_partition_fetch_bytes,
+                isolation: self.config.isolation,
+                rack: self.config.rack.clone(),
+                session_epoch: 0,
+                partitions: Vec::new(),
+                forgotten: Vec::new(),
+            };
+            self.sessions.entry(leader).or_default().fill(&mut fetch, partitions.into_iter());
+            let call = self.metadata.call(out, leader, Request::Fetch(fetch), timeout);
+            self.fetching.insert(leader, call);
+        }
+        next
+    }
+
+    fn ask(&mut self, partitions: &[TopicPartition], call: CallId) {
+        for partition in partitions {
+            if let Some(position) = self.positions.get_mut(partition) {
+                position.asking = Some(call);
+            }
+        }
+    }
+
+    /// Resets a position that the log doesn't have, or reports an error if `auto.offset.reset` is `none`.
+    pub(super) fn reset_position(&mut self, now: Micros, partition: &TopicPartition, without_policy: Exception, out: &mut Effects) {
+        let none = self.config.auto_offset_reset == OffsetReset::None;
+        let wait = self.config.client.retry_backoff_max;
+        let Some(position) = self.positions.get_mut(partition) else { return };
+        if none {
+            position.retry_at = now + wait;
+            position.raises = Some(without_policy);
+            self.fail(without_policy, out);
+        } else {
+            position.reset();
+        }
+    }
+
+    pub(super) fn on_fetched(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        if self.fetching.get(&reply.from) != Some(&reply.call) {
+            return;
+        }
+        self.fetching.remove(&reply.from);
+        let mut session = self.sessions.remove(&reply.from).unwrap_or_default();
+        match &reply.result {
+            Ok(Response::Fetch(fetched)) => {
+                // An application that needs no time polls again at once.
+                let limit = if self.config.process > 0 { self.config.max_poll_records } else { usize::MAX };
+                let mut records = 0;
+                for got in fetched {
+                    if let Some(asked) = session.partition(&got.partition) {
+                        records += self.take_fetched(now, asked, got, limit - records, out);
+                    }
+                }
+                if self.config.process > 0 && records > 0 {
+                    self.sessions.insert(reply.from, session);
+                    return self.process(now, records, out);
+                }
+            }
+            Ok(Response::Error(ErrorCode::FetchSessionIdNotFound | ErrorCode::InvalidFetchSessionEpoch)) => session.end(),
+            Ok(_) => {
+                let at = now + self.config.client.retry_backoff;
+                for asked in session.partitions() {
+                    if let Some(position) = self.positions.get_mut(&asked.partition) {
+                        position.retry_at = at;
+                    }
+                }
+                self.metadata.request_update();
+                session.end();
+            }
+            // The connection's back-off already delays the next attempt.
+            Err(_) => {
+                self.metadata.request_update();
+                for asked in session.partitions() {
+                    if let Some(position) = self.positions.get_mut(&asked.partition) {
+                        position.preferred = None;
+                    }
+                }
+                session.end();
+            }
+        }
+        self.sessions.insert(reply.from, session);
+    }
+
+    /// Takes at most `limit` records. Returns how many it took; the others are fetched again.
+    fn take_fetched(&mut self, now: Micros, asked: &FetchPartition, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
+        use ErrorCode as E;
+        let retry_at = now + self.config.client.retry_backoff;
+        let revoking = self.revoking || self.closing || self.giving_up.contains(&got.partition);
+        let Some(position) = self.positions.get_mut(&got.partition) else { return 0 };
+        if revoking || position.state != FetchState::Fetching || position.offset != asked.fetch_offset {
+            return 0;
+        }
+        if let Some(follower) = got.preferred_read_replica {
+            position.preferred = Some((NodeId(follower), now + self.config.client.metadata_max_age));
+            return 0;
+        }
+        if !got.error.is_none() && position.preferred.take().is_some() {
+            // A follower may lag behind or be gone: the leader decides.
+            return 0;
+        }
+        match got.error {
+            E::None => return deliver(position, &mut self.received, got, limit, out),
+            E::OffsetOutOfRange => self.reset_position(now, &got.partition, Exception::OffsetOutOfRange, out),
+            error => {
+                // Kafka retries at once. A pause keeps a partition without a leader from flooding the network.
+                position.retry_at = retry_at;
+                if error != E::UnknownLeaderEpoch {
+                    self.metadata.request_update();
+                }
+                if !error.is_retriable() {
+                    self.fail(error.into(), out);
+                }
+            }
+        }
+        0
+    }
+
+    pub(super) fn on_listed(&mut self, now: Micros, partitions: &[(TopicPartition, i32, OffsetQuery)], reply: &Reply, out: &mut Effects) {
+        let request_timeout = self.config.client.request_timeout;
+        for (partition, ..) in partitions {
+            let Some(position) = self.asked(partition, reply.call) else { continue };
+            let result = match &reply.result {
+                Ok(Response::ListOffsets(results)) => results.iter().find(|listed| listed.partition == *partition),
+                _ => None,
+            };
+            match result {
+                Some(ListedOffset { error: ErrorCode::None, offset, leader_epoch, .. }) if *offset >= 0 => {
+                    position.seek(*offset, -1);
+                    self.metadata.see_epoch(partition, *leader_epoch);
+                    out.fact(Fact::PositionReset { partition: partition.clone(), offset: *offset });
+                }
+                // No record is that young. The next attempt looks for records that are young then (`OffsetFetcher.resetPositionsAsync`).
+                Some(ListedOffset { error: ErrorCode::None, .. }) => position.retry_at = now + request_timeout,
+                _ => self.retry_position(now, partition),
+            }
+        }
+    }
+
+    /// Handles the end offset of an epoch: the position is valid, or the log was truncated below it.
+    pub(super) fn on_epoch_end(&mut self, now: Micros, partitions: &[(TopicPartition, i32, i32)], reply: &Reply, out: &mut Effects) {
+        for (partition, ..) in partitions {
+            let policy = self.config.auto_offset_reset != OffsetReset::None;
+            // Until then nobody asks again (`OffsetFetcher.validatePositionsAsync`).
+            let raise_again_at = now + self.config.client.request_timeout;
+            let Some(position) = self.asked(partition, reply.call) else { continue };
+            let result = match &reply.result {
+                Ok(Response::OffsetForLeaderEpoch(results)) => results.iter().find(|(p, ..)| p == partition),
+                _ => None,
+            };
+            match result {
+                Some((_, ErrorCode::None, epoch, end_offset)) => {
+                    let is_known = *epoch >= 0 && *end_offset >= 0;
+                    if is_known && *end_offset >= position.offset {
+                        position.state = FetchState::Fetching;
+                    } else if policy && !is_known {
+                        position.reset();
+                    } else if policy {
+                        position.state = FetchState::Fetching;
+                        position.offset = *end_offset;
+                        position.offset_epoch = *epoch;
+                        out.fact(Fact::PositionReset { partition: partition.clone(), offset: *end_offset });
+                    } else {
+                        position.retry_at = raise_again_at;
+                        self.fail(Exception::LogTruncation, out);
+                    }
+                }
+                _ => self.retry_position(now, partition),
+            }
+        }
+    }
+
+    /// The position that was waiting for this call.
+    fn asked(&mut self, partition: &TopicPartition, call: CallId) -> Option<&mut Position> {
+        let position = self.positions.get_mut(partition).filter(|position| position.asking == Some(call))?;
+        position.asking = None;
+        Some(position)
+    }
+
+    fn retry_position(&mut self, now: Micros, partition: &TopicPartition) {
+        self.metadata.request_update();
+        let at = now + self.config.client.retry_backoff;
+        if let Some(position) = self.positions.get_mut(partition) {
+            position.retry_at = at;
+        }
+    }
+}
+
+/// Passes at most `limit` records to the application and advances the position behind them. Control batches only advance it. Returns how many
+/// records it passed.
+fn deliver(position: &mut Position, received: &mut Received, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
+    let from = position.offset;
+    let (mut next, mut epoch) = (from, None);
+    let (mut first, mut last, mut count) = (None, from, 0);
+    // Aborted transactions that have not begun yet, and the producers whose present transaction is one (`CompletedFetch`).
+    let mut to_come = got.aborted.clone();
+    to_come.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
+    let mut aborted = BTreeSet::new();
+    for batch in &got.batches {
+        if count == limit {
+            break;
+        }
+        while let Some((producer_id, _)) = to_come.pop_if(|(_, first_offset)| *first_offset <= batch.last_offset) {
+            aborted.insert(producer_id);
+        }
+        if batch.kind == BatchKind::Abort {
+            aborted.remove(&batch.producer_id);
+        }
+        if batch.next_offset() <= from {
+            continue;
+        }
+        next = batch.next_offset();
+        epoch = Some(batch.leader_epoch);
+        let is_aborted = batch.kind == BatchKind::Transactional && aborted.contains(&batch.producer_id);
+        if is_aborted || matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) {
+            continue;
+        }
+        for (offset, record) in batch.iter().filter(|(offset, _)| *offset >= from) {
+            if count == limit {
+                next = offset;
+                break;
+            }
+            first.get_or_insert(offset);
+            last = offset;
+            count += 1;
+            received.push(&got.partition, offset, record.clone());
+        }
+    }
+    position.high_watermark = got.high_watermark;
+    position.offset = next;
+    position.offset_epoch = epoch.unwrap_or(position.offset_epoch);
+    if let Some(first_offset) = first {
+        out.fact(Fact::RecordsRead { partition: got.partition.clone(), first_offset, last_offset: last, records: count as i32 });
+    }
+    let read_to = if first.is_some() { last + 1 } else { from };
+    if read_to < next {
+        out.fact(Fact::OffsetsSkipped { partition: got.partition.clone(), from: read_to, to: next });
+    }
+    count
+}

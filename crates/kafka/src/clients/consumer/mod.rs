@@ -1,0 +1,390 @@
+//! The consumer: polls continuously, alone or as a member of a group, with either protocol (`ClassicKafkaConsumer`, `AsyncKafkaConsumer`).
+
+pub mod assignor;
+mod config;
+mod consumer_protocol;
+mod fetcher;
+mod membership;
+
+use super::metadata::{ClientMetadata, MetadataEvent};
+use super::producer::GroupOffsets;
+use crate::effect::{CallId, Effects, Reply};
+use crate::errors::{ErrorCode, Exception};
+use crate::fact::Fact;
+use crate::fetch_session::FetchSessionHandler;
+use crate::protocol::group::GroupRequest;
+use crate::protocol::{Broken, Isolation, Request};
+use crate::record::{Topic, TopicPartition};
+use crate::timer::{Alarm, ConsumerTimer, Timer};
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+pub use config::{ConsumerConfig, OffsetReset};
+use consumer_protocol::{ConsumerProtocol, new_member_id};
+pub use fetcher::{FetchState, Position, ReadRecord, Received};
+pub use membership::{CommitPurpose, MemberState, Membership};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Subscription {
+    /// Topics, whose partitions are shared among the group.
+    Topics(Vec<Topic>),
+    /// These partitions.
+    Assigned(Vec<TopicPartition>),
+}
+
+/// How long `close` may take (`ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`).
+const CLOSE_TIMEOUT: Micros = 30 * SECOND;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Consumer {
+    client_id: Rc<str>,
+    config: ConsumerConfig,
+    subscription: Subscription,
+    metadata: ClientMetadata,
+    positions: SortedMap<TopicPartition, Position>,
+    fetching: SortedMap<NodeId, CallId>,
+    sessions: SortedMap<NodeId, FetchSessionHandler>,
+    received: Received,
+    errors: BTreeSet<Exception>,
+    /// The error of the application's last commit, until it is taken.
+    commit_error: Option<Exception>,
+    membership: Option<Membership>,
+    /// Whether partitions are about to be revoked; until then nothing is read.
+    revoking: bool,
+    /// Partitions that the consumer protocol takes away; nothing is read from them any more.
+    giving_up: Vec<TopicPartition>,
+    /// Whether the application calls `poll()`. Heartbeats go on without it.
+    polling: bool,
+    /// Until when the application works on the records of its last `poll()`.
+    busy_until: Option<Micros>,
+    /// Responses that only `poll()` takes.
+    held: Vec<Reply>,
+    last_poll: Option<Micros>,
+    /// When the timers already set will fire.
+    alarm: Alarm,
+    closing: bool,
+    close_by: Micros,
+    closed: bool,
+}
+
+impl Consumer {
+    pub fn new(client_id: Rc<str>, config: ConsumerConfig, subscription: Subscription, bootstrap: Vec<NodeId>) -> Self {
+        let mut metadata = ClientMetadata::new(config.client.clone(), bootstrap);
+        let mut positions = SortedMap::new();
+        let is_subscribed = matches!(subscription, Subscription::Topics(_));
+        let mut membership = config.group_id.clone().map(|group| Membership::new(group, is_subscribed));
+        if let Some(membership) = membership.as_mut().filter(|_| is_subscribed && config.consumer_protocol) {
+            membership.consumer_protocol = Some(ConsumerProtocol::new(config.remote_assignor.clone()));
+        }
+        match &subscription {
+            Subscription::Topics(topics) => topics.iter().for_each(|topic| metadata.want(topic)),
+            Subscription::Assigned(partitions) => {
+                let state = if membership.is_some() { FetchState::Initializing } else { FetchState::AwaitReset };
+                for partition in partitions {
+                    metadata.want(&partition.topic);
+                    positions.insert(partition.clone(), Position::new(state));
+                }
+            }
+        }
+        Consumer {
+            client_id,
+            config,
+            subscription,
+            metadata,
+            positions,
+            fetching: SortedMap::new(),
+            sessions: SortedMap::new(),
+            received: Received::default(),
+            errors: BTreeSet::new(),
+            commit_error: None,
+            membership,
+            revoking: false,
+            giving_up: Vec::new(),
+            polling: true,
+            busy_until: None,
+            held: Vec::new(),
+            last_poll: None,
+            alarm: Alarm::default(),
+            closing: false,
+            close_by: 0,
+            closed: false,
+        }
+    }
+
+    // ---- getters
+
+    pub fn config(&self) -> &ConsumerConfig {
+        &self.config
+    }
+
+    pub fn metadata(&self) -> &ClientMetadata {
+        &self.metadata
+    }
+
+    pub fn positions(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+        self.positions.iter()
+    }
+
+    /// `None` without a `group.id`.
+    pub fn membership(&self) -> Option<&Membership> {
+        self.membership.as_ref()
+    }
+
+    pub fn received(&self) -> &Received {
+        &self.received
+    }
+
+    /// Whether it reads with `isolation.level=read_committed`.
+    pub fn reads_committed(&self) -> bool {
+        self.config.isolation == Isolation::LastStable
+    }
+
+    /// Its positions, for a producer to commit them in a transaction. `None` without a `group.id`.
+    pub fn group_offsets(&self) -> Option<GroupOffsets> {
+        let membership = self.membership.as_ref()?;
+        let (member_id, generation) = membership.metadata();
+        Some(GroupOffsets {
+            group: membership.group.clone(),
+            generation,
+            member_id,
+            instance_id: self.config.group_instance_id.clone(),
+            offsets: self.positions().filter_map(|(partition, position)| Some((partition.clone(), position.known()?))).collect(),
+        })
+    }
+
+    /// Until when `position()` would wait, if it isn't known where to read some partition.
+    pub fn positions_by(&self, now: Micros) -> Option<Micros> {
+        self.positions.values().any(|position| position.known().is_none()).then(|| now + self.config.api_timeout)
+    }
+
+    /// Whether a commit of the application is in progress.
+    pub fn is_committing(&self) -> bool {
+        self.membership.as_ref().is_some_and(|membership| membership.has_commit(CommitPurpose::Application))
+    }
+
+    /// Whether the application calls `poll()` whenever it is done with its records.
+    pub fn is_polling(&self) -> bool {
+        self.polling
+    }
+
+    /// Until when the application works on its records.
+    pub fn busy_until(&self) -> Option<Micros> {
+        self.busy_until
+    }
+
+    /// Whether the application is in `poll()` now.
+    fn polls_now(&self) -> bool {
+        self.polling && self.busy_until.is_none()
+    }
+
+    /// When the member leaves its group because nobody calls `poll()`.
+    pub fn leaves_at(&self) -> Option<Micros> {
+        let joined = self.membership.as_ref().is_some_and(|membership| membership.state != MemberState::Unjoined);
+        self.last_poll.filter(|_| joined && !self.polls_now()).map(|last| last + self.config.max_poll_interval)
+    }
+
+    // ---- what the application does
+
+    /// The application stops calling `poll()`, or calls it again.
+    pub fn set_polling(&mut self, now: Micros, on: bool, out: &mut Effects) {
+        if self.polling == on || self.closing {
+            return;
+        }
+        out.fact(if on { Fact::PollingResumed } else { Fact::PollingStopped });
+        self.polling = on;
+        self.poll(now, out);
+        self.take_held(now, out);
+    }
+
+    /// Works on the records of a `poll()` before the next one.
+    fn process(&mut self, now: Micros, records: usize, out: &mut Effects) {
+        // `poll()` asks for more before it returns.
+        self.poll_positions(now, out);
+        self.last_poll = self.last_poll.map(|_| now);
+        self.busy_until = i64::try_from(records).ok().map(|records| now + records * self.config.process);
+    }
+
+    /// Handles the responses that waited for a `poll()`.
+    fn take_held(&mut self, now: Micros, out: &mut Effects) {
+        if self.polls_now() {
+            for reply in std::mem::take(&mut self.held) {
+                self.on_reply(now, reply, out);
+            }
+        }
+    }
+
+    /// Subscribes to other topics. The group learns of it with the next `poll()`. Returns the name of an error if that is not possible.
+    pub fn subscribe(&mut self, now: Micros, topics: Vec<Topic>, out: &mut Effects) -> Result<(), Exception> {
+        let Subscription::Topics(present) = &mut self.subscription else { return Err(Exception::IllegalState) };
+        let Some(membership) = &mut self.membership else { return Err(ErrorCode::InvalidGroupId.into()) };
+        topics.iter().for_each(|topic| self.metadata.want(topic));
+        *present = topics;
+        membership.on_subscription(present);
+        self.poll(now, out);
+        Ok(())
+    }
+
+    /// Takes the records received since the last call, ordered by partition and offset.
+    pub fn take_read(&mut self) -> Vec<ReadRecord> {
+        self.received.take()
+    }
+
+    /// Takes the names of the errors that polling has raised since the last call, without duplicates.
+    pub fn take_errors(&mut self) -> Vec<Exception> {
+        let errors = std::mem::take(&mut self.errors);
+        // The next `poll()` is refused as well.
+        self.errors.extend(self.membership.as_ref().and_then(|membership| membership.refused));
+        errors.into_iter().collect()
+    }
+
+    /// Moves a position. Returns false if the partition is not assigned.
+    pub fn seek(&mut self, now: Micros, partition: &TopicPartition, offset: i64, out: &mut Effects) -> bool {
+        let Some(position) = self.positions.get_mut(partition) else { return false };
+        // The application polls all the time, and every call has raised it until now.
+        self.errors.extend(position.raises);
+        position.seek(offset, -1);
+        self.poll(now, out);
+        true
+    }
+
+    /// Takes the name of the error that the application's last commit ended with.
+    pub fn take_commit_error(&mut self) -> Option<Exception> {
+        self.commit_error.take()
+    }
+
+    /// Commits the positions. [`Consumer::is_committing`] tells when it is done, and [`Consumer::take_commit_error`] whether it failed.
+    pub fn commit(&mut self, now: Micros, out: &mut Effects) {
+        match &mut self.membership {
+            None => self.fail_commit(ErrorCode::InvalidGroupId.into(), out),
+            Some(_) => self.start_commit(now, CommitPurpose::Application, out),
+        }
+        self.poll(now, out);
+    }
+
+    /// Commits if auto-commit is on, leaves the group unless it is a static member, and ends the process.
+    pub fn close(&mut self, now: Micros, out: &mut Effects) {
+        if self.closing {
+            return;
+        }
+        self.closing = true;
+        self.polling = true;
+        self.busy_until = None;
+        self.held.clear();
+        self.close_by = now + CLOSE_TIMEOUT;
+        if self.config.auto_commit && self.may_commit() {
+            self.start_commit(now, CommitPurpose::Closing, out);
+        }
+        self.poll(now, out);
+    }
+
+    // ---- handlers
+
+    pub fn start(&mut self, now: Micros, out: &mut Effects) {
+        if self.membership.is_none() && matches!(self.subscription, Subscription::Topics(_)) {
+            // `KafkaConsumer.poll` fails if it subscribes without a group.
+            self.fail(ErrorCode::InvalidGroupId.into(), out);
+        }
+        if let Some(membership) = &mut self.membership {
+            membership.commit_at = now + self.config.auto_commit_interval;
+            if membership.consumer_protocol.is_some() {
+                membership.member_id = new_member_id(out.rng);
+            }
+        }
+        self.poll(now, out);
+    }
+
+    pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
+        let request = reply.request.clone();
+        if !self.polls_now() && is_for_application(&request) {
+            return self.held.push(reply);
+        }
+        match &*request {
+            Request::Group(group) => self.on_group_reply(now, group, &reply, out),
+            Request::Metadata { .. } => {
+                self.metadata.note(now, &reply);
+                if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
+                    self.on_metadata(out);
+                }
+                // It is raised again with every response that names such a topic (`Metadata.maybeThrowAnyException`).
+                if let Subscription::Topics(topics) = &self.subscription
+                    && topics.iter().any(|topic| self.metadata.topic_error(topic) == Some(ErrorCode::InvalidTopicException))
+                {
+                    self.fail(ErrorCode::InvalidTopicException.into(), out);
+                }
+            }
+            Request::Fetch(_) => {
+                self.metadata.note(now, &reply);
+                self.on_fetched(now, &reply, out);
+            }
+            Request::ListOffsets { partitions, .. } => {
+                self.metadata.note(now, &reply);
+                self.on_listed(now, partitions, &reply, out);
+            }
+            Request::OffsetForLeaderEpoch { partitions } => {
+                self.metadata.note(now, &reply);
+                self.on_epoch_end(now, partitions, &reply, out);
+            }
+            _ => {}
+        }
+        self.poll(now, out);
+    }
+
+    /// A connection was lost. Its calls end with replies of their own.
+    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
+        if let Some(membership) = &mut self.membership {
+            membership.on_lost(peer);
+        }
+        self.metadata.on_lost(now, peer, why);
+        self.poll(now, out);
+    }
+
+    pub fn on_timer(&mut self, now: Micros, timer: ConsumerTimer, out: &mut Effects) {
+        let ConsumerTimer::Poll = timer;
+        self.alarm.fired(now);
+        let is_done = self.busy_until.take_if(|until| *until <= now).is_some();
+        self.poll(now, out);
+        if is_done {
+            self.take_held(now, out);
+        }
+    }
+
+    /// Polling has raised an error.
+    fn fail(&mut self, error: Exception, out: &mut Effects) {
+        if self.errors.insert(error) {
+            out.fact(Fact::ConsumerFailed { error });
+        }
+    }
+
+    /// The application's commit has failed.
+    fn fail_commit(&mut self, error: Exception, out: &mut Effects) {
+        self.commit_error = Some(error);
+        out.fact(Fact::ConsumerFailed { error });
+    }
+
+    fn poll(&mut self, now: Micros, out: &mut Effects) {
+        if self.closed {
+            return;
+        }
+        let group_at = self.poll_group(now, out);
+        let closing_at = self.closing.then_some(self.close_by);
+        if self.closing && (self.has_left() || now >= self.close_by) {
+            self.closed = true;
+            out.exit();
+            return;
+        }
+        let positions_at = self.poll_positions(now, out);
+        let metadata_at = self.metadata.poll(now, out);
+        let next = [group_at, closing_at, positions_at, metadata_at, self.busy_until].into_iter().flatten().min();
+        if let Some(at) = next.map(|at| at.max(now + 1))
+            && self.alarm.set(at)
+        {
+            out.wake(at, Timer::Consumer(ConsumerTimer::Poll));
+        }
+    }
+}
+
+/// Whether a response has no effect before the application calls `poll()`: the thread that sends heartbeats leaves it alone.
+fn is_for_application(request: &Request) -> bool {
+    matches!(request, Request::Fetch(_) | Request::Group(GroupRequest::JoinGroup { .. } | GroupRequest::SyncGroup { .. }))
+}

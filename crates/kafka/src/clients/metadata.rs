@@ -1,0 +1,459 @@
+//! What a client knows about the cluster and its connections, and when it fetches metadata (Metadata, NetworkClient).
+
+use crate::config::{Config, Scope};
+use crate::effect::{CallId, Channel, Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::protocol::{Broken, MetadataResponse, PartitionMetadata, Request, Response};
+use crate::record::{Topic, TopicId, TopicPartition, compare_topics};
+use crate::sim::rng::Rng;
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// The configurations that all clients share.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ClientConfig {
+    /// `retry.backoff.ms`.
+    pub retry_backoff: Micros,
+    /// `retry.backoff.max.ms`.
+    pub retry_backoff_max: Micros,
+    /// `reconnect.backoff.ms`.
+    pub reconnect_backoff: Micros,
+    /// `reconnect.backoff.max.ms`.
+    pub reconnect_backoff_max: Micros,
+    /// `request.timeout.ms`.
+    pub request_timeout: Micros,
+    /// `metadata.max.age.ms`.
+    pub metadata_max_age: Micros,
+    /// `metadata.recovery.strategy` is `rebootstrap`.
+    pub rebootstrap: bool,
+    /// `metadata.recovery.rebootstrap.trigger.ms`.
+    pub rebootstrap_trigger: Micros,
+    /// `allow.auto.create.topics`; producers always allow it.
+    pub allow_auto_create_topics: bool,
+}
+
+impl ClientConfig {
+    pub fn new(config: &Config) -> Self {
+        ClientConfig {
+            retry_backoff: config.micros("retry.backoff.ms"),
+            retry_backoff_max: config.micros("retry.backoff.max.ms"),
+            reconnect_backoff: config.micros("reconnect.backoff.ms"),
+            reconnect_backoff_max: config.micros("reconnect.backoff.max.ms"),
+            request_timeout: config.micros("request.timeout.ms"),
+            metadata_max_age: config.micros("metadata.max.age.ms"),
+            rebootstrap: config.text("metadata.recovery.strategy").eq_ignore_ascii_case("rebootstrap"),
+            rebootstrap_trigger: config.micros("metadata.recovery.rebootstrap.trigger.ms"),
+            allow_auto_create_topics: config.scope != Scope::Consumer || config.bool("allow.auto.create.topics"),
+        }
+    }
+}
+
+/// `base`·2^`attempts`, randomised by 20 % and limited to `max` (ExponentialBackoff).
+pub fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micros {
+    let term = base.saturating_mul(1 << attempts.min(30)).min(max);
+    let spread = term / 5;
+    (term - spread + rng.up_to(2 * spread)).min(max)
+}
+
+/// A topic as the client knows it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct TopicView {
+    pub id: TopicId,
+    /// In ascending order.
+    pub partitions: Vec<PartitionMetadata>,
+}
+
+/// The client's side of a connection.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct NodeState {
+    connected: bool,
+    in_flight: usize,
+    /// Calls whose connection is lost but whose replies are still to come.
+    broken: usize,
+    failures: u32,
+    retry_at: Micros,
+}
+
+/// What a reply did to the metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MetadataEvent {
+    /// The reply doesn't belong to a metadata request.
+    NotMine,
+    Updated,
+    /// The request failed; another one follows.
+    Failed,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct ClientMetadata {
+    config: ClientConfig,
+    bootstrap: Vec<NodeId>,
+    brokers: Vec<NodeId>,
+    racks: SortedMap<i32, Rc<str>>,
+    topics: SortedMap<Topic, TopicView>,
+    errors: SortedMap<Topic, ErrorCode>,
+    wanted: BTreeSet<Topic>,
+    epochs: SortedMap<TopicPartition, (TopicId, i32)>,
+    nodes: SortedMap<NodeId, NodeState>,
+    update_requested: bool,
+    wanted_changed: bool,
+    last_refresh: Option<Micros>,
+    last_success: Option<Micros>,
+    attempt_started: Option<Micros>,
+    attempts: u32,
+    equivalent: u32,
+    retry_at: Micros,
+    in_flight: Option<(CallId, NodeId)>,
+    version: u64,
+}
+
+impl ClientMetadata {
+    /// A client that knows only its bootstrap servers.
+    pub fn new(config: ClientConfig, bootstrap: Vec<NodeId>) -> Self {
+        ClientMetadata {
+            config,
+            brokers: bootstrap.clone(),
+            bootstrap,
+            racks: SortedMap::new(),
+            topics: SortedMap::new(),
+            errors: SortedMap::new(),
+            wanted: BTreeSet::new(),
+            epochs: SortedMap::new(),
+            nodes: SortedMap::new(),
+            update_requested: true,
+            wanted_changed: false,
+            last_refresh: None,
+            last_success: None,
+            attempt_started: None,
+            attempts: 0,
+            equivalent: 0,
+            retry_at: 0,
+            in_flight: None,
+            version: 0,
+        }
+    }
+
+    // ---- getters
+
+    /// Increases with every change.
+    pub fn version(&self) -> u64 {
+        self.version
+    }
+
+    pub fn topic(&self, topic: &Topic) -> Option<&TopicView> {
+        self.topics.get_by(|known| compare_topics(known, topic))
+    }
+
+    /// The error that the last response had for this topic.
+    pub fn topic_error(&self, topic: &Topic) -> Option<ErrorCode> {
+        self.errors.get(topic).copied()
+    }
+
+    pub fn partition(&self, partition: &TopicPartition) -> Option<&PartitionMetadata> {
+        let index = usize::try_from(partition.partition).ok()?;
+        self.topic(&partition.topic)?.partitions.get(index)
+    }
+
+    /// The leader and its epoch, if the client knows them.
+    pub fn leader(&self, partition: &TopicPartition) -> Option<(NodeId, i32)> {
+        let known = self.partition(partition)?;
+        (known.leader >= 0).then_some((NodeId(known.leader), known.leader_epoch))
+    }
+
+    pub fn partition_count(&self, topic: &Topic) -> Option<i32> {
+        self.topic(topic).map(|view| view.partitions.len() as i32)
+    }
+
+    /// The number of partitions over all topics, which determines the size of the client's `HashMap` of them.
+    pub fn partition_entries(&self) -> usize {
+        self.topics.values().map(|view| view.partitions.len()).sum()
+    }
+
+    pub fn rack(&self, broker: NodeId) -> Option<&Rc<str>> {
+        self.racks.get(&broker.0)
+    }
+
+    /// For each partition of a topic the known racks of its replicas.
+    pub fn replica_racks(&self, topic: &Topic) -> Option<Vec<BTreeSet<Rc<str>>>> {
+        let racks_of = |p: &PartitionMetadata| p.replicas.iter().filter_map(|id| self.racks.get(id).cloned()).collect();
+        Some(self.topic(topic)?.partitions.iter().map(racks_of).collect())
+    }
+
+    /// The topics that it wants and knows. It also remembers others for a while, which no longer count (ConsumerCoordinator.MetadataSnapshot).
+    pub fn topics(&self) -> impl Iterator<Item = (&Topic, &TopicView)> {
+        self.topics.iter().filter(|(topic, _)| self.wanted.contains(*topic))
+    }
+
+    /// Whether there is a connection to this node, as far as the client has noticed.
+    pub fn is_connected(&self, node: NodeId) -> bool {
+        self.nodes.get(&node).is_some_and(|state| state.connected)
+    }
+
+    /// How many requests to this node have no response yet.
+    pub fn in_flight(&self, node: NodeId) -> usize {
+        self.nodes.get(&node).map_or(0, |state| state.in_flight)
+    }
+
+    /// When the client can send to this node: at once if connected, or else after the reconnect backoff.
+    pub fn ready_at(&self, node: NodeId) -> Micros {
+        self.nodes.get(&node).map_or(0, |state| if state.connected { 0 } else { state.retry_at })
+    }
+
+    // ---- the topics of interest
+
+    /// Adds a topic to those whose metadata is fetched.
+    pub fn want(&mut self, topic: &Topic) {
+        if self.wanted.insert(topic.clone()) {
+            self.request_now();
+        }
+    }
+
+    /// Replaces the topics whose metadata is fetched.
+    pub fn want_only(&mut self, topics: BTreeSet<Topic>) {
+        let more = topics.iter().any(|topic| !self.wanted.contains(topic));
+        self.wanted = topics;
+        if more {
+            self.request_now();
+        }
+    }
+
+    fn request_now(&mut self) {
+        self.update_requested = true;
+        self.wanted_changed = true;
+        self.equivalent = 0;
+        self.retry_at = 0;
+    }
+
+    /// Requests fresh metadata after the backoff (Metadata.requestUpdate).
+    pub fn request_update(&mut self) {
+        self.update_requested = true;
+    }
+
+    // ---- connections
+
+    /// Sends a request on the client's connection to `to`.
+    pub fn call(&mut self, out: &mut Effects, to: NodeId, request: Request, timeout: Micros) -> CallId {
+        self.nodes.entry(to).or_default().in_flight += 1;
+        out.call(to, Channel::Data, request, timeout)
+    }
+
+    /// Sends a request that gets no response.
+    pub fn tell(&mut self, out: &mut Effects, to: NodeId, request: Request) -> CallId {
+        self.nodes.entry(to).or_default().in_flight += 1;
+        out.tell(to, Channel::Data, request)
+    }
+
+    /// Takes note of the reply to a [`call`](Self::call) or [`tell`](Self::tell). Must come first for each reply.
+    pub fn note(&mut self, now: Micros, reply: &Reply) {
+        let state = self.nodes.entry(reply.from).or_default();
+        let broken = state.broken > 0 && (reply.result.is_err() || state.in_flight == 0);
+        let count = if broken { &mut state.broken } else { &mut state.in_flight };
+        *count = count.saturating_sub(1);
+        match reply.result {
+            Ok(_) => {
+                state.connected = true;
+                state.failures = 0;
+            }
+            Err(Broken::Unreachable) if state.connected => {}
+            Err(why) => self.note_lost(now, reply.from, why),
+        }
+    }
+
+    fn note_lost(&mut self, now: Micros, node: NodeId, why: Broken) {
+        let config = &self.config;
+        let state = self.nodes.entry(node).or_default();
+        // All calls of a connection break together, and count as one failure.
+        if state.connected || state.retry_at <= now {
+            state.failures = if why == Broken::Unreachable { state.failures + 1 } else { 1 };
+            let doubled = config.reconnect_backoff.saturating_mul(1 << (state.failures - 1).min(20));
+            state.retry_at = now + doubled.min(config.reconnect_backoff_max);
+            state.connected = false;
+        }
+        self.update_requested = true;
+    }
+
+    /// A connection was lost. Outdated metadata may be the reason, so fresh metadata is requested (NetworkClient.handleServerDisconnect).
+    pub fn on_lost(&mut self, now: Micros, node: NodeId, why: Broken) {
+        let state = self.nodes.entry(node).or_default();
+        state.broken += std::mem::take(&mut state.in_flight);
+        self.note_lost(now, node, why);
+    }
+
+    /// Closes the connection to a node; its calls get no reply.
+    pub fn disconnect(&mut self, out: &mut Effects, node: NodeId) {
+        out.disconnect(node, Channel::Data);
+        let state = self.nodes.entry(node).or_default();
+        state.in_flight = 0;
+        state.connected = false;
+        if self.in_flight.is_some_and(|(_, to)| to == node) {
+            self.in_flight = None;
+            self.update_requested = true;
+        }
+    }
+
+    /// The best broker for a request that any broker can answer: an idle connection, or else a busy one, one under construction, or a new
+    /// one. `None` while every broker is in its reconnect backoff (NetworkClient.leastLoadedNode).
+    pub fn least_loaded(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
+        let count = self.brokers.len();
+        let first = rng.below(count as u64) as usize;
+        let nodes = (0..count).map(|i| self.brokers[(first + i) % count]);
+        nodes
+            .filter_map(|node| {
+                let state = self.nodes.get(&node).cloned().unwrap_or_default();
+                let rank = match state {
+                    NodeState { connected: true, in_flight, .. } => (0, in_flight as Micros),
+                    NodeState { in_flight, .. } if in_flight > 0 => (1, 0),
+                    // Prefer the one whose last attempt is the longest ago.
+                    NodeState { retry_at, .. } if retry_at <= now => (2, retry_at),
+                    _ => return None,
+                };
+                Some((rank, node))
+            })
+            .min_by_key(|(rank, _)| *rank)
+            .map(|(_, node)| node)
+    }
+
+    // ---- fetching metadata
+
+    /// Fetches metadata when it is due, and returns when to look again.
+    pub fn poll(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+        if self.in_flight.is_some() {
+            return None;
+        }
+        let learned = !self.topics.is_empty() || self.brokers != self.bootstrap;
+        if self.config.rebootstrap && self.update_requested && learned && self.least_loaded(now, out.rng).is_none() {
+            self.rebootstrap(now);
+        }
+        let expires = self.last_success.map_or(now, |at| at + self.config.metadata_max_age);
+        let due = if self.update_requested { now } else { expires }.max(self.retry_at);
+        if due > now {
+            return Some(due);
+        }
+        let started = *self.attempt_started.get_or_insert(now);
+        if self.config.rebootstrap && now - started > self.config.rebootstrap_trigger {
+            self.rebootstrap(now);
+        }
+        let mut to = self.least_loaded(now, out.rng);
+        if to.is_none() && self.config.rebootstrap {
+            self.rebootstrap(now);
+            to = self.least_loaded(now, out.rng);
+        }
+        let Some(to) = to else {
+            let next = self.brokers.iter().map(|node| self.ready_at(*node)).min();
+            return next.map(|at| at.max(now + MILLISECOND));
+        };
+        let topics = self.wanted.iter().cloned().collect();
+        let request = Request::Metadata { topics, allow_auto_topic_creation: self.config.allow_auto_create_topics };
+        self.wanted_changed = false;
+        self.in_flight = Some((self.call(out, to, request, self.config.request_timeout), to));
+        None
+    }
+
+    /// Forgets brokers and topics, though not leader epochs, and starts again from the bootstrap servers (KIP-899).
+    fn rebootstrap(&mut self, now: Micros) {
+        self.brokers = self.bootstrap.clone();
+        for node in &self.brokers {
+            if let Some(state) = self.nodes.get_mut(node) {
+                state.retry_at = 0;
+            }
+        }
+        self.topics.clear();
+        self.errors.clear();
+        self.update_requested = true;
+        self.attempt_started = Some(now);
+        self.version += 1;
+    }
+
+    pub fn on_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) -> MetadataEvent {
+        if self.in_flight.is_none_or(|(call, _)| call != reply.call) {
+            return MetadataEvent::NotMine;
+        }
+        self.in_flight = None;
+        self.last_refresh = Some(now);
+        match &reply.result {
+            Ok(Response::Metadata(response)) if !response.brokers.is_empty() => {
+                self.attempts = 0;
+                self.attempt_started = None;
+                self.last_success = Some(now);
+                self.update_requested = self.wanted_changed;
+                let before = (self.brokers.clone(), self.topics.clone());
+                self.apply(response);
+                let same = before.0 == self.brokers && before.1 == self.topics;
+                self.equivalent = if same { self.equivalent + 1 } else { 0 };
+                let wait = backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.equivalent.saturating_sub(1), out.rng);
+                self.retry_at = if self.wanted_changed { 0 } else { now + wait };
+                self.version += 1;
+                MetadataEvent::Updated
+            }
+            _ => {
+                self.update_requested = true;
+                let wait = backoff(self.config.retry_backoff, self.config.retry_backoff_max, self.attempts, out.rng);
+                self.attempts += 1;
+                self.retry_at = now + wait;
+                MetadataEvent::Failed
+            }
+        }
+    }
+
+    fn apply(&mut self, response: &MetadataResponse) {
+        self.brokers = response.brokers.iter().map(|broker| NodeId(broker.id)).collect();
+        self.racks = response.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.clone()?))).collect();
+        self.errors.clear();
+        let mut topics = SortedMap::new();
+        for topic in &response.topics {
+            if !topic.error.is_none() {
+                self.errors.insert(topic.topic.clone(), topic.error);
+                // Missing topics are fetched again, but not invalid names.
+                self.update_requested |= topic.error.is_invalid_metadata();
+                continue;
+            }
+            let old = self.topics.get(&topic.topic).filter(|old| old.id == topic.topic_id);
+            let mut partitions = topic.partitions.clone();
+            for new in &mut partitions {
+                let key = TopicPartition::new(&topic.topic, new.partition);
+                let last = self.epochs.get(&key).filter(|(id, _)| *id == topic.topic_id).map_or(-1, |(_, epoch)| *epoch);
+                if new.leader_epoch < last {
+                    // The responding broker is behind.
+                    let known = usize::try_from(new.partition).ok().and_then(|index| old.and_then(|old| old.partitions.get(index)));
+                    match known {
+                        Some(known) => *new = known.clone(),
+                        None => new.leader = -1,
+                    }
+                } else {
+                    self.epochs.insert(key, (topic.topic_id, new.leader_epoch));
+                }
+                self.update_requested |= new.error.is_invalid_metadata();
+            }
+            topics.insert(topic.topic.clone(), TopicView { id: topic.topic_id, partitions });
+        }
+        self.topics = topics;
+    }
+
+    /// Applies the leader that an error response named, if that is newer (KIP-951). Returns whether it was.
+    pub fn apply_hint(&mut self, partition: &TopicPartition, leader: i32, leader_epoch: i32) -> bool {
+        let Some(index) = usize::try_from(partition.partition).ok() else { return false };
+        let Some(view) = self.topics.get_mut(&partition.topic) else { return false };
+        let Some(known) = view.partitions.get_mut(index) else { return false };
+        if leader < 0 || leader_epoch <= known.leader_epoch {
+            return false;
+        }
+        known.leader = leader;
+        known.leader_epoch = leader_epoch;
+        known.error = ErrorCode::None;
+        self.epochs.insert(partition.clone(), (view.id, leader_epoch));
+        self.version += 1;
+        true
+    }
+
+    /// Raises the known leader epoch, so that older metadata is ignored and newer fetched (Metadata.updateLastSeenEpochIfNewer).
+    pub fn see_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
+        let Some(id) = self.topics.get(&partition.topic).map(|view| view.id) else { return };
+        let known = self.epochs.entry(partition.clone()).or_insert((id, -1));
+        if known.0 == id && leader_epoch > known.1 {
+            known.1 = leader_epoch;
+            self.update_requested = true;
+        }
+    }
+}

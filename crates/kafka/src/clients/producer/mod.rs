@@ -1,0 +1,330 @@
+//! The producer: takes records, chooses their partitions, sends them, and reports one outcome for each (`KafkaProducer`).
+
+mod accumulator;
+mod config;
+mod coordinators;
+mod identity;
+mod partition;
+pub mod partitioner;
+mod report;
+mod sender;
+mod transaction;
+
+use super::metadata::{ClientConfig, ClientMetadata, MetadataEvent};
+use crate::effect::{CallId, Effects, Reply};
+use crate::errors::{ErrorCode, Exception};
+use crate::fact::Fact;
+use crate::protocol::Broken;
+use crate::record::{BATCH_HEADER_BYTES, Record, RecordId, Topic, TopicPartition};
+use crate::timer::{Alarm, ProducerTimer, Timer};
+use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use accumulator::{Accumulator, Appended, Batch, BatchId};
+pub use config::{Partitioner, ProducerConfig};
+use coordinators::Coordinators;
+use identity::Identity;
+use partition::Partitioners;
+pub use report::{BatchReport, BatchState, Try};
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+use std::rc::Rc;
+pub use transaction::{GroupOffsets, TransactionCall, TransactionStatus, Transactions};
+
+/// A record that waits for metadata or memory.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Waiting {
+    id: RecordId,
+    topic: Topic,
+    partition: Option<i32>,
+    key: Option<Rc<str>>,
+    value: Option<Rc<str>>,
+    sent_at: Micros,
+}
+
+/// A Produce request in flight.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct InFlight {
+    to: NodeId,
+    batches: Vec<(TopicPartition, BatchId)>,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Producer {
+    node: NodeId,
+    config: ProducerConfig,
+    metadata: ClientMetadata,
+    accumulator: Accumulator,
+    identity: Identity,
+    /// `None` without a `transactional.id`.
+    transactions: Option<Transactions>,
+    partitioners: Partitioners,
+    waiting: VecDeque<Waiting>,
+    /// So many of the first lack metadata that this version doesn't have: only a newer one changes that.
+    lacking: (u64, usize),
+    waits_for_memory: bool,
+    calls: SortedMap<CallId, InFlight>,
+    /// The latest batches that have ended, oldest first.
+    ended: VecDeque<Rc<Batch>>,
+    /// Earlier producers of this name used the numbers before the first.
+    first_number: u32,
+    next_number: u32,
+    /// When the timers already set will fire.
+    alarm: Alarm,
+    closing: bool,
+    /// When to give up aborting an open transaction.
+    close_by: Micros,
+    closed: bool,
+}
+
+/// The result of trying to append a record to a batch.
+enum Append {
+    Done,
+    Failed(ErrorCode),
+    /// A transactional producer may not send now.
+    Refused(Exception),
+    /// The topic or partition is unknown.
+    NeedsMetadata,
+    NeedsMemory,
+}
+
+impl Producer {
+    /// `first_number` is the number of its first record. No earlier producer of this name may have used it.
+    pub fn new(node: NodeId, config: ProducerConfig, bootstrap: Vec<NodeId>, first_number: u32) -> Self {
+        Producer {
+            node,
+            metadata: ClientMetadata::new(ClientConfig { allow_auto_create_topics: true, ..config.client.clone() }, bootstrap),
+            accumulator: Accumulator::new(config.batch_size_bytes.max(1), config.buffer_memory),
+            identity: Identity::default(),
+            transactions: config.transactional_id.clone().map(Transactions::new),
+            partitioners: Partitioners::default(),
+            waiting: VecDeque::new(),
+            lacking: (0, 0),
+            waits_for_memory: false,
+            calls: SortedMap::new(),
+            ended: VecDeque::new(),
+            first_number,
+            next_number: first_number,
+            alarm: Alarm::default(),
+            closing: false,
+            close_by: 0,
+            closed: false,
+            config,
+        }
+    }
+
+    // ---- getters
+
+    pub fn config(&self) -> &ProducerConfig {
+        &self.config
+    }
+
+    pub fn metadata(&self) -> &ClientMetadata {
+        &self.metadata
+    }
+
+    /// Records without an outcome yet.
+    pub fn pending_records(&self) -> usize {
+        self.waiting.len() + self.accumulator.record_count()
+    }
+
+    /// Since when a record has been waiting for a partition, or for room in the buffer.
+    pub fn waits_for_metadata_since(&self) -> Option<Micros> {
+        self.waiting.front().map(|first| first.sent_at)
+    }
+
+    /// Whether it sent this record, and not an earlier producer of its name.
+    pub fn has_sent(&self, record: RecordId) -> bool {
+        record.producer == self.node.0 && record.number >= self.first_number
+    }
+
+    /// The id that the next record will get.
+    pub fn next_record(&self) -> RecordId {
+        RecordId { producer: self.node.0, number: self.next_number }
+    }
+
+    // ---- handlers
+
+    pub fn start(&mut self, now: Micros, out: &mut Effects) {
+        self.poll(now, out);
+    }
+
+    /// Sends a record as soon as the application comes to it, which may be interrupted until `at`. A fact tells its outcome, now or later.
+    #[allow(clippy::too_many_arguments)]
+    pub fn send(
+        &mut self,
+        now: Micros,
+        at: Micros,
+        topic: &Topic,
+        partition: Option<i32>,
+        key: Option<Rc<str>>,
+        value: Option<Rc<str>>,
+        out: &mut Effects,
+    ) -> RecordId {
+        let id = self.next_record();
+        self.next_number += 1;
+        self.metadata.want(topic);
+        self.waiting.push_back(Waiting { id, topic: topic.clone(), partition, key, value, sent_at: at });
+        self.poll(now, out);
+        id
+    }
+
+    pub fn on_reply(&mut self, now: Micros, reply: Reply, out: &mut Effects) {
+        let mine = self.calls.remove(&reply.call);
+        let identity = self.identity.request.is_some_and(|(call, _)| call == reply.call);
+        self.metadata.note(now, &reply);
+        if let Some(in_flight) = mine {
+            self.on_produced(now, in_flight, &reply, out);
+        } else if identity {
+            self.on_identity(now, &reply, out);
+        } else if self.on_coordinator(&reply, out) {
+        } else if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
+            self.leave_old_leaders(now, out);
+        }
+        self.poll(now, out);
+    }
+
+    /// A connection was lost. Its calls end with replies of their own.
+    pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
+        self.metadata.on_lost(now, peer, why);
+        self.poll(now, out);
+    }
+
+    pub fn on_timer(&mut self, now: Micros, timer: ProducerTimer, out: &mut Effects) {
+        let ProducerTimer::Poll = timer;
+        self.alarm.fired(now);
+        self.poll(now, out);
+    }
+
+    /// Sends everything at once, waits for all outcomes, and ends the process.
+    pub fn close(&mut self, now: Micros, out: &mut Effects) {
+        self.closing = true;
+        self.close_by = now + self.config.delivery_timeout;
+        self.poll(now, out);
+    }
+
+    // ---- the sender's loop
+
+    fn poll(&mut self, now: Micros, out: &mut Effects) {
+        if self.closed {
+            return;
+        }
+        let blocked_until = self.append_waiting(now, out);
+        self.begin_calls(out);
+        let expires_at = self.expire_batches(now, out);
+        let identity_at = self.poll_identity(now, out);
+        let sendable_at = match self.poll_coordinators(now, out) {
+            Coordinators::Idle => self.send_ready(now, out),
+            Coordinators::Busy(until) => until,
+        };
+        if self.waits_for_memory {
+            // There may be room again, because a batch was acknowledged or has expired.
+            self.append_waiting(now, out);
+        }
+        let version = self.metadata.version();
+        let metadata_at = self.metadata.poll(now, out);
+        if self.metadata.version() != version {
+            // It has started again from its bootstrap servers.
+            self.leave_old_leaders(now, out);
+        }
+        if self.closing && self.waiting.is_empty() && self.accumulator.is_empty() && !self.abort_to_close(now, out) {
+            self.closed = true;
+            out.exit();
+            return;
+        }
+        let closing_at = (self.closing && self.transactions.is_some()).then_some(self.close_by);
+        let next = [blocked_until, expires_at, identity_at, sendable_at, metadata_at, closing_at].into_iter().flatten().min();
+        if let Some(at) = next.map(|at| at.max(now + 1))
+            && self.alarm.set(at)
+        {
+            out.wake(at, Timer::Producer(ProducerTimer::Poll));
+        }
+    }
+
+    /// Appends waiting records if possible. Returns when the application sends the next one, or when one will have waited for `max.block.ms`.
+    fn append_waiting(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+        self.waits_for_memory = false;
+        // The oldest comes first.
+        let has_expired = self.waiting.front().is_some_and(|first| first.sent_at + self.config.max_block <= now);
+        let (version, lacking) = self.lacking;
+        let mut at = if has_expired || version != self.metadata.version() { 0 } else { lacking };
+        if at > 0 {
+            self.metadata.request_update();
+        }
+        while let Some(waiting) = self.waiting.get(at).filter(|waiting| waiting.sent_at <= now).cloned() {
+            let expired = waiting.sent_at + self.config.max_block <= now;
+            let error = match self.try_append(now, &waiting, out) {
+                Append::Done => {
+                    self.waiting.remove(at);
+                    continue;
+                }
+                Append::Failed(error) => self.on_send_failure(error, out).unwrap_or(error.into()),
+                Append::Refused(error) => error,
+                Append::NeedsMetadata if waiting.partition.is_some_and(|partition| partition < 0) => Exception::IllegalArgument,
+                Append::NeedsMetadata | Append::NeedsMemory if expired => {
+                    self.on_send_failure(ErrorCode::RequestTimedOut, out).unwrap_or(Exception::TimedOut)
+                }
+                Append::NeedsMetadata => {
+                    self.metadata.want(&waiting.topic);
+                    self.metadata.request_update();
+                    at += 1;
+                    continue;
+                }
+                Append::NeedsMemory => {
+                    self.waits_for_memory = true;
+                    break;
+                }
+            };
+            self.waiting.remove(at);
+            let partition = waiting.partition.map(|partition| TopicPartition::new(&waiting.topic, partition));
+            out.fact(Fact::RecordFailed { record: waiting.id, partition, error, sent_at: waiting.sent_at });
+        }
+        self.lacking = (self.metadata.version(), at);
+        let next = self.waiting.get(at).map(|waiting| waiting.sent_at).filter(|sent_at| *sent_at > now);
+        next.into_iter().chain(self.waiting.front().map(|first| first.sent_at + self.config.max_block)).min()
+    }
+
+    fn try_append(&mut self, now: Micros, waiting: &Waiting, out: &mut Effects) -> Append {
+        if self.metadata.topic_error(&waiting.topic) == Some(ErrorCode::InvalidTopicException) {
+            return Append::Failed(ErrorCode::InvalidTopicException);
+        }
+        let Some(count) = self.metadata.partition_count(&waiting.topic).filter(|count| *count > 0) else {
+            return Append::NeedsMetadata;
+        };
+        if waiting.partition.is_some_and(|partition| !(0..count).contains(&partition)) {
+            return Append::NeedsMetadata;
+        }
+        let record = Record {
+            id: Some(waiting.id),
+            key: waiting.key.clone(),
+            value: waiting.value.clone(),
+            timestamp_ms: waiting.sent_at / MILLISECOND,
+            coordinator: None,
+        };
+        let text = |text: &Option<Rc<str>>| text.as_ref().map_or(0, |text| text.len() as i64);
+        let upper_bound = i64::from(BATCH_HEADER_BYTES + RECORD_OVERHEAD_BYTES) + text(&record.key) + text(&record.value);
+        if upper_bound > i64::from(self.config.max_request_size) || upper_bound > self.config.buffer_memory {
+            return Append::Failed(ErrorCode::MessageTooLarge);
+        }
+        if let Some(error) = self.transactions.as_ref().and_then(Transactions::error_of_send) {
+            return Append::Refused(error);
+        }
+        let (partition, choice) = self.choose_partition(waiting, count, out);
+        if self.accumulator.exceeds_memory(&partition, record.size_bytes()) {
+            return Append::Refused(Exception::IllegalArgument);
+        }
+        if self.accumulator.lacks_memory(&partition, record.size_bytes()) {
+            return Append::NeedsMemory;
+        }
+        let appended = Appended { id: waiting.id, record, sent_at: waiting.sent_at };
+        let appended_bytes = self.accumulator.append(now, &partition, appended);
+        self.note_appended(&partition, choice, appended_bytes, out);
+        out.fact(Fact::RecordSent { record: waiting.id, partition: partition.clone(), key: waiting.key.clone(), choice });
+        // Outside a transaction `send` fails, yet the record stays in the buffer and is written with the next one.
+        match self.transactions.as_mut().map(|transactions| transactions.add_partition(&partition)) {
+            Some(Err(exception)) => Append::Refused(exception),
+            _ => Append::Done,
+        }
+    }
+}
+
+/// The largest overhead of a record, besides its key and value.
+const RECORD_OVERHEAD_BYTES: i32 = 21;

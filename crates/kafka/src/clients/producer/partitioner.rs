@@ -1,0 +1,234 @@
+//! How a producer chooses a partition: by key, by the built-in sticky partitioner, or round robin.
+
+use crate::java;
+use serde::{Deserialize, Serialize};
+
+/// The 32-bit murmur2 hash with Kafka's seed (Utils.murmur2).
+pub fn murmur2(bytes: &[u8]) -> i32 {
+    const M: u32 = 0x5bd1_e995;
+    let mut hash = 0x9747_b28c ^ bytes.len() as u32;
+    let (words, tail) = bytes.as_chunks::<4>();
+    for word in words {
+        let mut k = u32::from_le_bytes(*word).wrapping_mul(M);
+        k ^= k >> 24;
+        hash = hash.wrapping_mul(M) ^ k.wrapping_mul(M);
+    }
+    if !tail.is_empty() {
+        for (i, byte) in tail.iter().enumerate() {
+            hash ^= u32::from(*byte) << (8 * i);
+        }
+        hash = hash.wrapping_mul(M);
+    }
+    hash ^= hash >> 13;
+    hash = hash.wrapping_mul(M);
+    (hash ^ (hash >> 15)) as i32
+}
+
+fn crc32(bytes: &[u8]) -> u32 {
+    let step = |crc: u32, _| (crc >> 1) ^ (0xedb8_8320 & (crc & 1).wrapping_neg());
+    !bytes.iter().fold(!0, |crc, byte| (0..8).fold(crc ^ u32::from(*byte), step))
+}
+
+fn fnv1a(bytes: &[u8]) -> u32 {
+    bytes.iter().fold(0x811c_9dc5, |hash: u32, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
+}
+
+/// How a client hashes keys. Clients of other languages don't all do as Java's, so the same key can go to different partitions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum KeyHash {
+    #[default]
+    Murmur2,
+    Crc32,
+    Fnv1a,
+}
+
+impl KeyHash {
+    /// The partitioners of librdkafka by their own names (`consistent_random` is its default), and those of other clients by the client's.
+    pub const CLIENTS: &[(&str, KeyHash)] = &[
+        ("consistent_random", KeyHash::Crc32),
+        ("murmur2_random", KeyHash::Murmur2),
+        ("fnv1a_random", KeyHash::Fnv1a),
+        ("kafka-python", KeyHash::Murmur2),
+        ("kafkajs", KeyHash::Murmur2),
+        ("sarama", KeyHash::Fnv1a),
+    ];
+
+    /// Whether this key chooses the partition. To librdkafka's `consistent_random`, an empty key is none; to all others it is a key.
+    pub fn counts(self, key: &[u8]) -> bool {
+        self != KeyHash::Crc32 || !key.is_empty()
+    }
+
+    pub fn hash(self, key: &[u8]) -> i32 {
+        match self {
+            KeyHash::Murmur2 => murmur2(key),
+            KeyHash::Crc32 => crc32(key) as i32,
+            KeyHash::Fnv1a => fnv1a(key) as i32,
+        }
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            KeyHash::Murmur2 => "murmur2",
+            KeyHash::Crc32 => "crc32",
+            KeyHash::Fnv1a => "fnv1a",
+        }
+    }
+
+    /// The hash as the client makes it positive.
+    pub fn positive(self, key: &[u8]) -> u32 {
+        let hash = self.hash(key);
+        match self {
+            KeyHash::Murmur2 => java::to_positive(hash),
+            KeyHash::Crc32 => hash as u32,
+            KeyHash::Fnv1a => hash.unsigned_abs(),
+        }
+    }
+
+    /// The partition of a key, out of all `n` partitions whether available or not; 0 if there are none.
+    pub fn partition(self, key: &[u8], n: u32) -> u32 {
+        self.positive(key).checked_rem(n).unwrap_or(0)
+    }
+}
+
+/// A topic's available partitions in the client's order: that of a `HashMap` created for the `in_metadata` partitions of the metadata
+/// response.
+pub fn available_order(topic: &str, with_leader: &[i32], in_metadata: usize) -> Vec<i32> {
+    let size = java::table_size(in_metadata, in_metadata);
+    java::order_in_table(with_leader.iter().map(|p| (java::topic_partition_hash(topic, *p), *p)), size)
+}
+
+/// Takes `draw` modulo the available partitions, or modulo all `partitions` if none is available.
+fn pick(available: &[i32], partitions: u32, draw: u32) -> i32 {
+    match draw.checked_rem(available.len() as u32) {
+        Some(index) => available.get(index as usize).copied().unwrap_or(0),
+        None => draw.checked_rem(partitions).unwrap_or(0) as i32,
+    }
+}
+
+/// How many batches wait for a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PartitionQueue {
+    pub partition: i32,
+    pub batches: u32,
+}
+
+/// Cumulative weights of the partitions: the shorter the queue, the higher the weight.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct LoadTable {
+    partitions: Vec<i32>,
+    cumulative: Vec<u32>,
+}
+
+impl LoadTable {
+    /// `None` stands for a uniform choice. `queues` counts all queues of the topic, including those that aren't candidates.
+    fn new(candidates: &[PartitionQueue], queues: usize) -> Option<LoadTable> {
+        let longest = candidates.iter().map(|c| c.batches).max()?;
+        let all_equal = candidates.iter().all(|c| c.batches == longest);
+        if queues < 2 || (all_equal && candidates.len() == queues) {
+            return None;
+        }
+        let weights = candidates.iter().map(|c| longest - c.batches + 1);
+        let cumulative = weights.scan(0u32, |sum, weight| {
+            *sum = sum.saturating_add(weight);
+            Some(*sum)
+        });
+        Some(LoadTable { partitions: candidates.iter().map(|c| c.partition).collect(), cumulative: cumulative.collect() })
+    }
+
+    fn pick(&self, draw: u32) -> Option<i32> {
+        let draw = draw.checked_rem(*self.cumulative.last()?)?;
+        let index = self.cumulative.partition_point(|sum| *sum <= draw);
+        self.partitions.get(index).copied()
+    }
+}
+
+/// The partition that records without a key currently go to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Sticky {
+    partition: i32,
+    produced_bytes: u64,
+}
+
+/// The built-in partitioner of one topic, for records without a key (BuiltInPartitioner).
+///
+/// Each `draw` is 32 random bits, of which it drops the sign bit.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct StickyPartitioner {
+    sticky_batch_size: u64,
+    current: Option<Sticky>,
+    load: Option<LoadTable>,
+}
+
+impl StickyPartitioner {
+    /// Switches to another partition about every `batch_size` bytes.
+    pub fn new(batch_size: u32) -> Self {
+        StickyPartitioner { sticky_batch_size: u64::from(batch_size.max(1)), current: None, load: None }
+    }
+
+    pub fn current(&self) -> Option<i32> {
+        self.current.map(|sticky| sticky.partition)
+    }
+
+    /// The partition for the next record. `available` are the partitions with a leader, in the order of [`available_order`]; `partitions`
+    /// counts all.
+    pub fn partition(&mut self, available: &[i32], partitions: u32, draw: &mut dyn FnMut() -> u32) -> i32 {
+        match self.current {
+            Some(sticky) => sticky.partition,
+            None => self.switch(available, partitions, draw),
+        }
+    }
+
+    /// Counts the appended bytes, and chooses again once there are enough. An incomplete batch delays the switch until twice the batch
+    /// size. Returns whether there was a new choice, even if it fell on the same partition.
+    pub fn update(
+        &mut self,
+        appended_bytes: u32,
+        enable_switch: bool,
+        available: &[i32],
+        partitions: u32,
+        draw: &mut dyn FnMut() -> u32,
+    ) -> bool {
+        let Some(sticky) = &mut self.current else { return false };
+        sticky.produced_bytes += u64::from(appended_bytes);
+        let produced = sticky.produced_bytes;
+        let full = produced >= self.sticky_batch_size;
+        if (full && enable_switch) || produced >= 2 * self.sticky_batch_size {
+            self.switch(available, partitions, draw);
+            return true;
+        }
+        false
+    }
+
+    /// Rebuilds the load table. `queues` counts all queues of the topic. With adaptive partitioning the sender calls this on every run,
+    /// once each partition has a queue.
+    pub fn update_load(&mut self, candidates: &[PartitionQueue], queues: usize) {
+        self.load = LoadTable::new(candidates, queues);
+    }
+
+    /// The partition that `draw` would choose now.
+    pub fn next_partition(&self, available: &[i32], partitions: u32, draw: u32) -> i32 {
+        let draw = java::to_positive(draw as i32);
+        self.load.as_ref().and_then(|load| load.pick(draw)).unwrap_or_else(|| pick(available, partitions, draw))
+    }
+
+    fn switch(&mut self, available: &[i32], partitions: u32, draw: &mut dyn FnMut() -> u32) -> i32 {
+        let partition = self.next_partition(available, partitions, draw());
+        self.current = Some(Sticky { partition, produced_bytes: 0 });
+        partition
+    }
+}
+
+/// The RoundRobinPartitioner of one topic; it ignores keys.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RoundRobinPartitioner {
+    counter: i32,
+}
+
+impl RoundRobinPartitioner {
+    /// The next partition; `available` and `partitions` as for [`StickyPartitioner::partition`].
+    pub fn partition(&mut self, available: &[i32], partitions: u32) -> i32 {
+        let draw = java::to_positive(self.counter);
+        self.counter = self.counter.wrapping_add(1);
+        pick(available, partitions, draw)
+    }
+}

@@ -1,0 +1,181 @@
+//! A share consumer's place in its group: the coordinator and the heartbeats that bring its partitions (ShareMembershipManager,
+//! ShareHeartbeatRequestManager).
+
+use super::ShareConsumer;
+use crate::clients::coordinator::CoordinatorSearch;
+use crate::effect::{CallId, Channel, Effects, Reply};
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::java;
+use crate::protocol::share::{ShareRequest, ShareResponse};
+use crate::protocol::{Request, Response};
+use crate::record::TopicPartition;
+use crate::sim::rng::Rng;
+use crate::sim::{Micros, NodeId};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The epoch of a member that leaves (ShareGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH).
+const LEAVE: i32 = -1;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Membership {
+    client_id: Rc<str>,
+    group: Rc<str>,
+    /// Chosen by the member itself.
+    pub(super) member_id: Rc<str>,
+    /// 0 while it is no member.
+    epoch: i32,
+    pub(super) assignment: Vec<TopicPartition>,
+    coordinator: Option<NodeId>,
+    search: CoordinatorSearch,
+    /// The heartbeat under way, with its epoch.
+    heartbeat: Option<(CallId, i32)>,
+    heartbeat_at: Micros,
+    /// It has left because the application polled too seldom, and comes back with the next poll.
+    stale: bool,
+    /// An error that only another configuration can cure.
+    fatal: bool,
+    left: bool,
+}
+
+impl Membership {
+    pub(super) fn new(client_id: Rc<str>, group: Rc<str>) -> Membership {
+        Membership {
+            client_id,
+            group,
+            member_id: "".into(),
+            epoch: 0,
+            assignment: Vec::new(),
+            coordinator: None,
+            search: CoordinatorSearch::default(),
+            heartbeat: None,
+            heartbeat_at: 0,
+            stale: false,
+            fatal: false,
+            left: false,
+        }
+    }
+
+    /// Chooses its id.
+    pub(super) fn begin(&mut self, rng: &mut Rng) {
+        self.member_id = format!("{}-{}", self.client_id, java::uuid(rng)).into();
+    }
+
+    pub(super) fn group(&self) -> &Rc<str> {
+        &self.group
+    }
+
+    pub(super) fn has_left(&self) -> bool {
+        self.left
+    }
+
+    /// Sends the next heartbeat at once.
+    pub(super) fn hurry(&mut self, now: Micros) {
+        self.heartbeat_at = now;
+    }
+
+    pub(super) fn on_lost(&mut self, peer: NodeId) {
+        if self.coordinator == Some(peer) {
+            self.coordinator = None;
+        }
+    }
+}
+
+impl ShareConsumer {
+    /// Finds the coordinator and sends heartbeats. Returns when to call it again.
+    pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+        let closes = self.close_by.is_some();
+        if closes && self.has_sessions() {
+            return None;
+        }
+        let idle_until = self.polled_at.saturating_add(self.config.max_poll_interval);
+        let m = &mut self.membership;
+        if m.left || m.fatal && !closes {
+            return None;
+        }
+        if closes && m.epoch == 0 && m.heartbeat.is_none() {
+            m.left = true;
+            return None;
+        }
+        let Some(coordinator) = m.coordinator else {
+            return m.search.poll(now, &m.group, &mut self.metadata, &self.config.client, out);
+        };
+        if m.heartbeat.is_some() {
+            return None;
+        }
+        let is_idle = now >= idle_until;
+        let epoch = match (closes || is_idle && !m.stale, m.stale && is_idle) {
+            (true, _) => LEAVE,
+            (_, true) => return None,
+            _ if m.heartbeat_at > now => return Some(m.heartbeat_at.min(idle_until)),
+            _ => m.epoch,
+        };
+        m.stale = is_idle;
+        let (group, member_id, client_id) = (m.group.clone(), m.member_id.clone(), m.client_id.clone());
+        let request = ShareRequest::Heartbeat { group, member_id, client_id, epoch, topics: Some(self.topics.clone()) };
+        let call = out.call(coordinator, Channel::Control, Request::Share(request), self.config.client.request_timeout);
+        m.heartbeat = Some((call, epoch));
+        None
+    }
+
+    pub(super) fn on_coordinator(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        let m = &mut self.membership;
+        if let Some(Ok(broker)) = m.search.on_reply(now, reply, &self.config.client, out) {
+            m.coordinator = Some(broker);
+        }
+    }
+
+    pub(super) fn on_heartbeat(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
+        use ErrorCode as E;
+        let m = &mut self.membership;
+        let Some((_, asked)) = m.heartbeat.filter(|(call, _)| *call == reply.call) else { return };
+        m.heartbeat = None;
+        if asked == LEAVE {
+            m.left = self.close_by.is_some();
+            return self.lose_membership(out);
+        }
+        let retry_at = now + self.config.client.retry_backoff;
+        match &reply.result {
+            Ok(Response::Share(response)) => {
+                let ShareResponse::Heartbeat { epoch, interval, assignment } = &**response else { return };
+                m.epoch = *epoch;
+                m.heartbeat_at = now + interval;
+                if m.assignment != *assignment {
+                    // A member confirms its new partitions at once.
+                    m.heartbeat_at = now;
+                    let revoked: Vec<TopicPartition> = m.assignment.iter().filter(|p| !assignment.contains(p)).cloned().collect();
+                    m.assignment = assignment.clone();
+                    let group = m.group.clone();
+                    if !revoked.is_empty() {
+                        out.fact(Fact::PartitionsRevoked { group: group.clone(), partitions: revoked });
+                    }
+                    out.fact(Fact::PartitionsAssigned { group, generation: *epoch, partitions: assignment.clone() });
+                }
+            }
+            Ok(Response::Error(E::UnknownMemberId | E::FencedMemberEpoch)) => {
+                m.heartbeat_at = now;
+                self.lose_membership(out);
+            }
+            Ok(Response::Error(E::CoordinatorLoadInProgress)) => m.heartbeat_at = retry_at,
+            Ok(Response::Error(error)) if !error.is_retriable() => {
+                m.fatal = true;
+                self.fail((*error).into(), out);
+            }
+            _ => {
+                m.coordinator = None;
+                m.heartbeat_at = retry_at;
+            }
+        }
+    }
+
+    /// It is no member any more, and joins again unless it closes.
+    fn lose_membership(&mut self, out: &mut Effects) {
+        let m = &mut self.membership;
+        m.epoch = 0;
+        let partitions = std::mem::take(&mut m.assignment);
+        if !partitions.is_empty() {
+            out.fact(Fact::PartitionsRevoked { group: m.group.clone(), partitions });
+        }
+    }
+}

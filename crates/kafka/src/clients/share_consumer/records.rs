@@ -1,0 +1,309 @@
+//! Records that a share consumer gets, and its answers for them, by the leader that hands them out (ShareSessionHandler, ShareFetchBuffer).
+
+use super::ShareConsumer;
+use crate::effect::{CallId, Effects, Reply};
+use crate::errors::{ErrorCode, Exception};
+use crate::fact::Fact;
+use crate::protocol::share::{
+    Acknowledgement, AcknowledgementBatch, Acknowledgements, ShareFetchRequest, ShareRequest, ShareResponse, SharedRecords,
+};
+use crate::protocol::{PartitionError, Request, Response};
+use crate::record::share::IdPartition;
+use crate::record::{BatchKind, Record, TopicId, TopicPartition};
+use crate::sim::{Micros, NodeId, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// A broker that the consumer has a session with.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct Leader {
+    /// The epoch of the next request; 0 begins a session.
+    epoch: i32,
+    /// What it fetches in the session.
+    partitions: Vec<IdPartition>,
+    /// The request under way; there is one at a time.
+    busy: Option<CallId>,
+    /// After an error, fetching pauses until then.
+    pause_until: Micros,
+    /// Answers that go with the next fetch. If the application answers for itself, they only say where there were no records.
+    answers: Acknowledgements,
+    /// Answers that the application waits for, which go alone.
+    urgent: Acknowledgements,
+}
+
+/// A record that was fetched.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Delivered {
+    partition: TopicPartition,
+    offset: i64,
+    record: Record,
+    deliveries: i32,
+    from: NodeId,
+}
+
+/// The application's answers under way (`commitSync`).
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct Commit {
+    /// How many partitions have no result yet.
+    pub(super) waiting: usize,
+    pub(super) refusals: BTreeSet<Exception>,
+}
+
+fn answer(answers: &mut Acknowledgements, partition: &TopicPartition, offset: i64, answer: Option<Acknowledgement>) {
+    let index = answers.iter().position(|(of, _)| of == partition).unwrap_or_else(|| {
+        answers.push((partition.clone(), Vec::new()));
+        answers.len() - 1
+    });
+    let batches = &mut answers[index].1;
+    match batches.last_mut() {
+        Some(last) if last.answer == answer && last.last + 1 == offset => last.last = offset,
+        _ => batches.push(AcknowledgementBatch { first: offset, last: offset, answer }),
+    }
+}
+
+impl ShareConsumer {
+    /// The application polls: it gets what was fetched, unless it still holds records that it must answer for.
+    pub(super) fn poll_application(&mut self, now: Micros, out: &mut Effects) {
+        if !self.polls() {
+            return;
+        }
+        self.polled_at = now;
+        if !self.renewed.is_empty() {
+            // A poll returns what was renewed before it returns anything new (ShareConsumerImpl.poll).
+            self.held = std::mem::take(&mut self.renewed);
+            return;
+        }
+        let mut read: Option<(TopicPartition, i64, i64)> = None;
+        let mut tell = |read: Option<(TopicPartition, i64, i64)>| {
+            if let Some((partition, first_offset, last_offset)) = read {
+                let records = (last_offset - first_offset + 1) as i32;
+                out.fact(Fact::RecordsRead { partition, first_offset, last_offset, records });
+            }
+        };
+        for Delivered { partition, offset, record, deliveries, from } in std::mem::take(&mut self.fetched) {
+            match &mut read {
+                Some((of, _, last)) if *of == partition && *last + 1 == offset => *last = offset,
+                _ => tell(read.replace((partition.clone(), offset, offset))),
+            }
+            self.received.push_delivery(&partition, offset, record, deliveries);
+            if self.config.explicit {
+                self.held.insert((partition, offset), from);
+            } else if let Some(leader) = self.leaders.get_mut(&from) {
+                // The next poll, which follows at once, accepts it.
+                answer(&mut leader.answers, &partition, offset, Some(Acknowledgement::Accept));
+            }
+        }
+        tell(read);
+    }
+
+    /// Whether the application calls `poll()` now.
+    fn polls(&self) -> bool {
+        self.polling && self.close_by.is_none() && self.held.is_empty() && !self.is_acknowledging()
+    }
+
+    /// Hands the application's answers to the leaders. Renewed records come back with the next `poll()`.
+    pub(super) fn start_commit(&mut self, records: &[(TopicPartition, i64)], with: Acknowledgement) {
+        let mut commit = Commit::default();
+        for record in records {
+            let Some(from) = self.held.remove(record) else { continue };
+            let has_moved = self.metadata.leader(&record.0).is_some_and(|(leader, _)| leader != from);
+            match self.leaders.get_mut(&from).filter(|leader| leader.epoch > 0 && !has_moved) {
+                Some(leader) => {
+                    answer(&mut leader.urgent, &record.0, record.1, Some(with));
+                    if with == Acknowledgement::Renew {
+                        self.renewed.insert(record.clone(), from);
+                    }
+                }
+                None => {
+                    // Whoever leads now knows nothing of this member's records.
+                    commit.refusals.insert(ErrorCode::NotLeaderOrFollower.into());
+                }
+            }
+        }
+        // What had no records goes along (ShareConsumerImpl.acknowledgementsToSend).
+        for (_, leader) in self.leaders.iter_mut().filter(|(_, leader)| leader.epoch > 0) {
+            for (partition, batches) in std::mem::take(&mut leader.answers) {
+                let offsets = batches.iter().flat_map(|batch| (batch.first..=batch.last).map(|offset| (offset, batch.answer)));
+                offsets.for_each(|(offset, with)| answer(&mut leader.urgent, &partition, offset, with));
+            }
+        }
+        commit.waiting = self.leaders.values().map(|leader| leader.urgent.len()).sum();
+        self.commit = Some(commit);
+    }
+
+    /// Whether leaders still know this member.
+    pub(super) fn has_sessions(&self) -> bool {
+        self.leaders.values().any(|leader| leader.epoch > 0 || leader.busy.is_some())
+    }
+
+    /// Sends answers, and asks for more records if the application polls. Returns when to call it again.
+    pub(super) fn poll_leaders(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
+        let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, TopicId)>> = SortedMap::new();
+        let mut leaderless = false;
+        for partition in self.membership.assignment.iter().filter(|_| self.close_by.is_none()) {
+            match (self.metadata.leader(partition), self.metadata.topic(&partition.topic)) {
+                (Some((leader, _)), Some(topic)) => {
+                    self.leaders.entry(leader).or_default();
+                    wanted.entry(leader).or_default().push((partition.clone(), topic.id));
+                }
+                _ => leaderless = true,
+            }
+        }
+        if leaderless {
+            self.metadata.request_update();
+        }
+        let polls = self.polls() && self.fetched.is_empty();
+        let nodes: Vec<NodeId> = self.leaders.keys().copied().collect();
+        let mut next: Option<Micros> = None;
+        for place in 0..nodes.len() {
+            let node = nodes[(self.turn + place) % nodes.len()];
+            let partitions = wanted.get(&node).cloned().unwrap_or_default();
+            let at = self.poll_leader(now, node, partitions, polls, out);
+            next = at.into_iter().chain(next).min();
+        }
+        next
+    }
+
+    fn poll_leader(
+        &mut self,
+        now: Micros,
+        node: NodeId,
+        partitions: Vec<(TopicPartition, TopicId)>,
+        polls: bool,
+        out: &mut Effects,
+    ) -> Option<Micros> {
+        let (group, member_id) = (self.membership.group().clone(), self.membership.member_id.clone());
+        // With a strict limit only one leader is asked at a time.
+        let others_busy = self.config.record_limit && self.leaders.iter().any(|(other, leader)| *other != node && leader.busy.is_some());
+        let leader = self.leaders.get_mut(&node).filter(|leader| leader.busy.is_none())?;
+        let timeout = self.config.client.request_timeout;
+        let closes = self.close_by.is_some();
+        if leader.epoch > 0 && (closes || !leader.urgent.is_empty()) {
+            let mut acknowledgements = std::mem::take(&mut leader.urgent);
+            let session_epoch = if closes { -1 } else { leader.epoch };
+            if closes {
+                acknowledgements.append(&mut leader.answers);
+            }
+            let request = ShareRequest::Acknowledge { group, member_id, session_epoch, acknowledgements };
+            leader.busy = Some(self.metadata.call(out, node, Request::Share(request), timeout));
+            return None;
+        }
+        let fetches = polls && !partitions.is_empty() && !others_busy;
+        if closes || !fetches && (self.config.explicit || leader.answers.is_empty() || leader.epoch == 0) {
+            return None;
+        }
+        let at = leader.pause_until.max(self.metadata.ready_at(node));
+        if at > now {
+            return Some(at);
+        }
+        let acknowledgements = std::mem::take(&mut leader.answers);
+        let former = std::mem::replace(&mut leader.partitions, partitions.clone());
+        let forgotten = former.into_iter().filter(|former| leader.epoch > 0 && !partitions.contains(former)).collect();
+        let request = ShareFetchRequest {
+            group,
+            member_id,
+            session_epoch: leader.epoch,
+            max_wait: if fetches { self.config.fetch_max_wait } else { 0 },
+            min_bytes: self.config.fetch_min_bytes,
+            max_bytes: self.config.fetch_max_bytes,
+            max_records: if fetches { self.config.max_poll_records } else { 0 },
+            record_limit: self.config.record_limit,
+            partitions,
+            forgotten,
+            acknowledgements: if leader.epoch > 0 { acknowledgements } else { Vec::new() },
+        };
+        leader.busy = Some(self.metadata.call(out, node, Request::Share(ShareRequest::Fetch(Box::new(request))), timeout));
+        self.turn = self.turn.wrapping_add(1);
+        None
+    }
+
+    /// The leader's next request, after a reply: the session goes on, or a new one begins.
+    fn end_request(&mut self, reply: &Reply) -> Option<&mut Leader> {
+        let leader = self.leaders.get_mut(&reply.from).filter(|leader| leader.busy == Some(reply.call))?;
+        leader.busy = None;
+        leader.epoch = match &reply.result {
+            Ok(Response::Share(_)) => leader.epoch.checked_add(1).unwrap_or(1),
+            _ => 0,
+        };
+        Some(leader)
+    }
+
+    pub(super) fn on_fetched(&mut self, now: Micros, reply: &Reply) {
+        let pause_until = now + self.config.client.retry_backoff;
+        let Some(leader) = self.end_request(reply) else { return };
+        let records = match &reply.result {
+            Ok(Response::Share(response)) => match &**response {
+                ShareResponse::Fetch { records, .. } => records,
+                _ => return,
+            },
+            _ => {
+                leader.pause_until = pause_until;
+                self.metadata.request_update();
+                return;
+            }
+        };
+        if records.iter().any(|got| !got.error.is_none()) {
+            leader.pause_until = pause_until;
+            self.metadata.request_update();
+        }
+        for got in records {
+            self.take_records(reply.from, got);
+        }
+    }
+
+    /// Keeps records for the next poll. Where there are none, for instance at a transaction's marker, the consumer says so by itself.
+    fn take_records(&mut self, from: NodeId, got: &SharedRecords) {
+        let Some(leader) = self.leaders.get_mut(&from) else { return };
+        let data = got.batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort));
+        let mut records = data.flat_map(|batch| batch.iter()).peekable();
+        for acquired in &got.acquired {
+            for offset in acquired.first..=acquired.last {
+                while records.next_if(|(at, _)| *at < offset).is_some() {}
+                match records.next_if(|(at, _)| *at == offset) {
+                    Some((_, record)) => self.fetched.push_back(Delivered {
+                        partition: got.partition.clone(),
+                        offset,
+                        record: record.clone(),
+                        deliveries: acquired.delivery_count,
+                        from,
+                    }),
+                    None => answer(&mut leader.answers, &got.partition, offset, None),
+                }
+            }
+        }
+    }
+
+    pub(super) fn on_acknowledged(&mut self, session_epoch: i32, acknowledgements: &Acknowledgements, reply: &Reply) {
+        let Some(leader) = self.end_request(reply) else { return };
+        if session_epoch < 0 {
+            leader.epoch = 0;
+        }
+        let failed = |error: ErrorCode| acknowledgements.iter().map(|(partition, _)| (partition.clone(), error)).collect();
+        let results: Vec<PartitionError> = match &reply.result {
+            Ok(Response::Share(response)) => match &**response {
+                ShareResponse::Acknowledge(results) => results.clone(),
+                _ => failed(ErrorCode::InvalidRecordState),
+            },
+            Ok(Response::Error(error)) => failed(*error),
+            Ok(_) => failed(ErrorCode::UnknownServerError),
+            Err(_) => failed(ErrorCode::UnknownServerError),
+        };
+        if results.iter().any(|(_, error)| error.is_invalid_metadata()) {
+            self.metadata.request_update();
+        }
+        for (partition, error) in results.iter().filter(|(_, error)| !error.is_none()) {
+            // What couldn't be renewed is no longer held.
+            let answers = acknowledgements.iter().filter(|(of, _)| of == partition).flat_map(|(_, batches)| batches);
+            for batch in answers.filter(|batch| batch.answer == Some(Acknowledgement::Renew)) {
+                self.renewed.retain(|(of, offset), _| of != partition || !(batch.first..=batch.last).contains(offset));
+            }
+            if let Some(commit) = &mut self.commit {
+                // The client can't tell a broken connection from a broker's own fault.
+                commit.refusals.insert(error.seen());
+            }
+        }
+        if let Some(commit) = &mut self.commit {
+            commit.waiting = commit.waiting.saturating_sub(acknowledgements.len());
+        }
+    }
+}

@@ -1,0 +1,212 @@
+//! Checks single values as `ConfigDef` does.
+
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::fmt;
+use std::rc::Rc;
+
+use super::{ConfigKey, ConfigType, Scope, lookup};
+
+/// From the table of configurations, unless a stored world had it.
+type Text = Cow<'static, str>;
+
+/// The valid values, beyond their type (`ConfigDef.Validator`).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Valid {
+    /// Anything.
+    Any,
+    /// `low` to `high`, or `also`. They are text because some are decimals.
+    Range { low: Text, high: Option<Text>, also: Option<Text> },
+    /// Comma-separated. If the value is a list, every item must be one of these.
+    OneOf(Text),
+    /// The same, in upper or lower case.
+    OneOfAnyCase(Text),
+    /// Anything but an empty text.
+    NotEmpty,
+    /// `*` or `partition:broker` pairs (`ThrottledReplicaListValidator`).
+    Throttled,
+}
+
+impl Valid {
+    pub(super) fn read(text: &'static str) -> Self {
+        match text.as_bytes().first() {
+            None => Valid::Any,
+            Some(b'=') => Valid::OneOf(text[1..].into()),
+            Some(b'~') => Valid::OneOfAnyCase(text[1..].into()),
+            Some(b'+') => Valid::NotEmpty,
+            Some(b'*') => Valid::Throttled,
+            _ => {
+                let (range, also) = text.split_once('/').map_or((text, None), |(range, also)| (range, Some(also.into())));
+                let (low, high) = range.split_once("..").unwrap_or((range, ""));
+                Valid::Range { low: low.into(), high: Some(high).filter(|high| !high.is_empty()).map(Text::from), also }
+            }
+        }
+    }
+
+    fn accepts(&self, kind: ConfigType, value: &str) -> bool {
+        let item = |one_of: &str, item: &str| one_of.split(',').any(|valid| is_valid(valid, item));
+        let every = |fits: &dyn Fn(&str) -> bool| match kind {
+            ConfigType::List => value.split(',').map(str::trim).filter(|item| !item.is_empty()).all(fits),
+            _ => fits(value),
+        };
+        match self {
+            Valid::Any => true,
+            Valid::NotEmpty => !value.is_empty(),
+            Valid::OneOf(valid) => every(&|value| item(valid, value)),
+            Valid::OneOfAnyCase(valid) => every(&|value| item(valid, &value.to_ascii_lowercase())),
+            Valid::Throttled => {
+                let pair = |pair: &str| pair.split_once(':').is_some_and(|(a, b)| a.parse::<u32>().is_ok() && b.parse::<u32>().is_ok());
+                value == "*" || every(&pair)
+            }
+            Valid::Range { low, high, also } => {
+                let (value, bound) = (billionths(value), |bound: &str| billionths(bound).unwrap_or(0));
+                value.is_some_and(|value| {
+                    let is_within = value >= bound(low) && high.as_deref().is_none_or(|high| value <= bound(high));
+                    is_within || also.as_deref().is_some_and(|also| value == bound(also))
+                })
+            }
+        }
+    }
+}
+
+/// Kafka describes durations by a pattern, `by_duration:PnDTnHnMn.nS` (`AutoOffsetResetStrategy`); other values stand for themselves.
+fn is_valid(valid: &str, value: &str) -> bool {
+    match valid.strip_prefix("by_duration:") {
+        Some(_) => value.strip_prefix("by_duration:").is_some_and(is_duration),
+        None => valid == value,
+    }
+}
+
+/// Whether `java.time.Duration` could parse it as a duration that isn't negative.
+fn is_duration(text: &str) -> bool {
+    let Some(rest) = text.strip_prefix(['P', 'p']) else { return false };
+    let (days, time) = rest.split_once(['T', 't']).map_or((rest, None), |(days, time)| (days, Some(time)));
+    let units = |mut text: &str, units: &str| {
+        let mut left = units;
+        while let Some(at) = text.find(|c: char| !c.is_ascii_digit() && c != '.') {
+            let unit = text[at..].chars().next().unwrap_or(' ').to_ascii_uppercase();
+            let Some(place) = left.find(unit) else { return false };
+            if at == 0 || (unit != 'S' && text[..at].contains('.')) || billionths(&text[..at]).is_none() {
+                return false;
+            }
+            left = &left[place + 1..];
+            text = &text[at + 1..];
+        }
+        text.is_empty()
+    };
+    rest.len() > 1 && units(days, "D") && time.is_none_or(|time| !time.is_empty() && units(time, "HMS"))
+}
+
+/// What was expected instead of a value.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Expectation {
+    /// A name that Kafka knows, perhaps `nearest`.
+    Name { scope: Scope, nearest: Option<Text> },
+    /// A value of this type.
+    Type(ConfigType),
+    /// One of the valid values.
+    Valid(Valid),
+    /// What another configuration demands, in Kafka's words.
+    Rule(Text),
+}
+
+/// Why Kafka refuses a configuration. Clients throw a `ConfigException`, clusters answer `INVALID_CONFIG`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ConfigError {
+    pub name: Rc<str>,
+    pub found: Rc<str>,
+    pub expected: Expectation,
+}
+
+impl ConfigError {
+    /// The exception's class name, as answers show it.
+    pub const EXCEPTION: &'static str = "ConfigException";
+}
+
+/// Whether Kafka accepts a value (`ConfigDef.parseType` and the validators).
+pub fn check(scope: Scope, name: &str, value: &str) -> Result<(), ConfigError> {
+    let error = |expected| Err(ConfigError { name: Rc::from(name), found: Rc::from(value), expected });
+    let Some(key) = lookup(scope, name) else {
+        return error(Expectation::Name { scope, nearest: super::nearest(scope, name).map(Text::from) });
+    };
+    let value = value.trim();
+    if !has_type(key, value) {
+        return error(Expectation::Type(key.kind));
+    }
+    if !key.valid.accepts(key.kind, value) {
+        return error(Expectation::Valid(key.valid.clone()));
+    }
+    Ok(())
+}
+
+fn has_type(key: &ConfigKey, value: &str) -> bool {
+    match key.kind {
+        ConfigType::Boolean => value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false"),
+        ConfigType::Int => value.parse::<i32>().is_ok(),
+        ConfigType::Long => value.parse::<i64>().is_ok(),
+        ConfigType::Short => value.parse::<i16>().is_ok(),
+        ConfigType::Double => billionths(value).is_some(),
+        ConfigType::Class => !value.is_empty() && !value.contains(char::is_whitespace),
+        ConfigType::String | ConfigType::List | ConfigType::Password => true,
+    }
+}
+
+/// A decimal number in billionths, rounded toward zero and saturating.
+pub(super) fn billionths(text: &str) -> Option<i128> {
+    let (negative, digits) = match text.as_bytes().first()? {
+        b'-' => (true, &text[1..]),
+        b'+' => (false, &text[1..]),
+        _ => (false, text),
+    };
+    let (digits, exponent) = match digits.split_once(['e', 'E']) {
+        Some((digits, exponent)) => (digits, exponent.parse::<i32>().ok()?.clamp(-400, 400)),
+        None => (digits, 0),
+    };
+    let (whole, part) = digits.split_once('.').unwrap_or((digits, ""));
+    if (whole.is_empty() && part.is_empty()) || !whole.bytes().chain(part.bytes()).all(|b| b.is_ascii_digit()) {
+        return None;
+    }
+    let mut value: i128 = 0;
+    let places = i32::try_from(whole.len()).ok()?.saturating_add(exponent).saturating_add(9);
+    for (place, digit) in (0i32..).zip(whole.bytes().chain(part.bytes())) {
+        if place < places {
+            value = value.saturating_mul(10).saturating_add(i128::from(digit - b'0'));
+        }
+    }
+    let written = i32::try_from(whole.len() + part.len()).ok()?;
+    for _ in written..places.min(written.saturating_add(450)) {
+        value = value.saturating_mul(10);
+    }
+    Some(if negative { -value } else { value })
+}
+
+impl fmt::Display for ConfigError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Found \"{}\", expected ", format!("{}={}", self.name, self.found).escape_debug())?;
+        match &self.expected {
+            Expectation::Type(ConfigType::Int | ConfigType::Long) if self.name.ends_with(".ms") => f.write_str("a whole number of milliseconds"),
+            Expectation::Name { scope, .. } => write!(f, "a {} configuration", scope.noun()),
+            Expectation::Type(ConfigType::Boolean) => f.write_str(r#""true" or "false""#),
+            Expectation::Type(ConfigType::Int) => f.write_str("a 32-bit integer"),
+            Expectation::Type(ConfigType::Long) => f.write_str("a 64-bit integer"),
+            Expectation::Type(ConfigType::Short) => f.write_str("a 16-bit integer"),
+            Expectation::Type(ConfigType::Double) => f.write_str("a decimal number"),
+            Expectation::Type(ConfigType::Class) => f.write_str("a class name"),
+            Expectation::Type(ConfigType::List) => f.write_str("comma-separated values"),
+            Expectation::Type(ConfigType::String | ConfigType::Password) | Expectation::Valid(Valid::Any) => f.write_str("a value"),
+            Expectation::Valid(Valid::NotEmpty) => f.write_str("a value that is not empty"),
+            Expectation::Valid(Valid::Range { low, high: None, .. }) => write!(f, "at least {low}"),
+            Expectation::Valid(Valid::Range { low, high: Some(high), also: None }) => write!(f, "a number from {low} to {high}"),
+            Expectation::Valid(Valid::Range { low, high: Some(high), also: Some(also) }) => write!(f, "a number from {low} to {high}, or {also}"),
+            Expectation::Valid(Valid::OneOf(valid) | Valid::OneOfAnyCase(valid)) => write!(f, "one of \"{}\"", valid.replace(',', ", ")),
+            Expectation::Valid(Valid::Throttled) => f.write_str(r#""*" or pairs of "partition:broker""#),
+            Expectation::Rule(rule) => f.write_str(rule),
+        }?;
+        match &self.expected {
+            Expectation::Name { nearest: Some(nearest), .. } => write!(f, ". Did you mean \"{nearest}\"?"),
+            _ => f.write_str("."),
+        }
+    }
+}
+
+impl std::error::Error for ConfigError {}

@@ -1,0 +1,71 @@
+//! Where each request of a broker or an administrator goes (ControllerApis).
+
+use super::{Controller, Deferred};
+use crate::effect::{Effects, Incoming};
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::MetadataRecord;
+use crate::protocol::{AdminRequest, Refused, Request, Response};
+use crate::sim::Micros;
+
+/// How many producer ids a broker gets at a time (ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE).
+const PRODUCER_ID_BLOCK_SIZE: i32 = 1000;
+
+impl Controller {
+    /// Responds once everything written so far is committed.
+    pub(super) fn on_controller_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        let answer = if self.is_active { self.decide(now, &incoming.request, out) } else { Err(ErrorCode::NotController) };
+        let answer = Deferred::Answer(incoming.ticket, answer.unwrap_or_else(Response::Error));
+        self.deferred.push((self.image.end_offset, answer));
+    }
+
+    fn decide(&mut self, now: Micros, request: &Request, out: &mut Effects) -> Result<Response, ErrorCode> {
+        match request {
+            Request::BrokerRegistration(request) => self.register_broker(now, request),
+            Request::BrokerHeartbeat { broker, metadata_offset, want_fence, want_shut_down, offline_directories } => {
+                let answer = self.on_heartbeat(now, *broker, *metadata_offset, *want_fence, *want_shut_down)?;
+                self.directories_offline(broker.id, offline_directories);
+                Ok(answer)
+            }
+            Request::AssignReplicasToDirs { broker, replicas } => self.assign_replicas_to_dirs(*broker, replicas),
+            Request::AlterPartition { broker, changes } => self.alter_partitions(*broker, changes),
+            Request::AllocateProducerIds { .. } => {
+                let (first, count) = (self.image.next_producer_id, PRODUCER_ID_BLOCK_SIZE);
+                self.write(MetadataRecord::ProducerIds { next: first + i64::from(count) });
+                Ok(Response::AllocateProducerIds { first, count })
+            }
+            Request::Admin(request) => Ok(self.administer(request, out)),
+            _ => Err(ErrorCode::UnsupportedVersion),
+        }
+    }
+
+    fn administer(&mut self, request: &AdminRequest, out: &mut Effects) -> Response {
+        let Err(refused) = self.carry_out(request, out) else { return Response::Admin };
+        self.say(Fact::AdminRefused { request: request.api(), error: refused.error, config: refused.config.clone() });
+        Response::Refused(refused.into())
+    }
+
+    fn carry_out(&mut self, request: &AdminRequest, out: &mut Effects) -> Result<(), Refused> {
+        match request {
+            AdminRequest::CreateTopics(topics) => topics.iter().try_for_each(|t| self.create_topic(t, out)),
+            AdminRequest::CreatePartitions { topic, count, replicas } => self.create_partitions(topic, *count, replicas.as_deref(), out),
+            AdminRequest::DeleteTopics(topics) => topics.iter().try_for_each(|t| self.delete_topic(t)),
+            AdminRequest::AlterConfigs { resource, configs } => self.alter_configs(resource, configs, out),
+            AdminRequest::ElectLeaders { election, partition } => self.elect_leaders(*election, partition),
+            AdminRequest::AlterPartitionReassignments { partition, replicas } => self.reassign(partition, replicas.as_deref()),
+            AdminRequest::UnregisterBroker { broker } => self.unregister_broker(*broker),
+            AdminRequest::Validate(request) => {
+                let (image, written, said) = (self.image.clone(), self.batch.len(), self.deferred.len());
+                let done = self.carry_out(request, out);
+                self.image = image;
+                self.batch.truncate(written);
+                self.deferred.truncate(said);
+                done
+            }
+            // These go to a partition's leader and to a group's coordinator.
+            AdminRequest::DeleteRecords { .. }
+            | AdminRequest::AlterConsumerGroupOffsets { .. }
+            | AdminRequest::AlterShareGroupOffsets { .. } => Err(ErrorCode::UnsupportedVersion.into()),
+        }
+    }
+}

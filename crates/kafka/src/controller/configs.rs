@@ -1,0 +1,137 @@
+//! Dynamic configurations: which are accepted, and what a change leads to (ConfigurationControlManager).
+
+use super::Controller;
+use crate::config::{self, Config, ConfigType, Configs, Scope};
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::{ConfigResource, MetadataImage, MetadataRecord};
+use crate::protocol::{AlterConfigOp, Refused};
+use crate::sim::SortedMap;
+use std::rc::Rc;
+
+impl Controller {
+    pub(super) fn alter_configs(
+        &mut self,
+        resource: &ConfigResource,
+        ops: &[(Rc<str>, AlterConfigOp)],
+        out: &mut Effects,
+    ) -> Result<(), Refused> {
+        let mut min_isr_changed = false;
+        for (name, value) in new_values(&self.image, resource, ops, &self.settings.server, out)? {
+            // An unchanged value needs no record, and so doesn't clear the ELR.
+            if self.image.configs.get(resource).and_then(|c| c.get(&name)) == value.as_ref() {
+                continue;
+            }
+            min_isr_changed |= &*name == "min.insync.replicas";
+            self.write(MetadataRecord::Config { resource: resource.clone(), name: name.clone(), value: value.clone() });
+            self.say(Fact::ConfigChanged { resource: name_of(resource), name, value });
+        }
+        if self.settings.elr_enabled && min_isr_changed {
+            let topic = match resource {
+                ConfigResource::Topic(topic) => Some(topic.clone()),
+                ConfigResource::Broker(_) | ConfigResource::Group(_) => None,
+            };
+            self.write(MetadataRecord::ClearElr { topic });
+        }
+        Ok(())
+    }
+}
+
+/// How facts call a resource.
+pub(crate) fn name_of(resource: &ConfigResource) -> Rc<str> {
+    match resource {
+        ConfigResource::Topic(name) | ConfigResource::Group(name) => name.clone(),
+        ConfigResource::Broker(None) => "brokers".into(),
+        ConfigResource::Broker(Some(id)) => format!("broker-{id}").into(),
+    }
+}
+
+/// A configuration with its new value; `None` removes it.
+type NewValue = (Rc<str>, Option<Rc<str>>);
+
+/// What a request makes of each configuration that it names, if Kafka accepts that.
+pub(crate) fn new_values(
+    image: &MetadataImage,
+    resource: &ConfigResource,
+    ops: &[(Rc<str>, AlterConfigOp)],
+    server: &Config,
+    out: &mut Effects,
+) -> Result<Vec<NewValue>, Refused> {
+    if let ConfigResource::Topic(topic) = resource
+        && !image.topics.contains_key(topic)
+    {
+        return Err((ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist.")).into());
+    }
+    let mut present = image.configs.get(resource).cloned().unwrap_or_default();
+    let (mut values, mut set) = (Vec::new(), Configs::new());
+    for (name, op) in ops {
+        let value = match op {
+            AlterConfigOp::Set(value) => Some(value.clone()),
+            AlterConfigOp::Delete => None,
+            AlterConfigOp::Append(items) => Some(change_list(resource, present.get(name), name, items, true)?),
+            AlterConfigOp::Subtract(items) => Some(change_list(resource, present.get(name), name, items, false)?),
+        };
+        match &value {
+            Some(value) => set.push((name.clone(), value.clone())),
+            None => _ = present.remove(name),
+        }
+        values.push((name.clone(), value));
+    }
+    check_configs(resource, Some(&present), &set, server)?;
+    say_not_simulated(scope_of(resource), &set, out);
+    Ok(values)
+}
+
+/// Adds items to a list or takes them out, starting from the default if the resource has no value.
+fn change_list(resource: &ConfigResource, present: Option<&Rc<str>>, name: &str, items: &str, add: bool) -> Result<Rc<str>, Refused> {
+    let key = config::lookup(scope_of(resource), name).filter(|key| key.kind == ConfigType::List).ok_or(ErrorCode::InvalidConfig)?;
+    let present = present.map(|value| &**value).or(key.default).unwrap_or_default();
+    let mut list: Vec<&str> = present.split(',').filter(|item| !item.is_empty()).collect();
+    for item in items.split(',') {
+        list.retain(|other| add || *other != item);
+        if add && !list.contains(&item) {
+            list.push(item);
+        }
+    }
+    Ok(list.join(",").into())
+}
+
+fn scope_of(resource: &ConfigResource) -> Scope {
+    match resource {
+        ConfigResource::Topic(_) => Scope::Topic,
+        ConfigResource::Broker(_) => Scope::Broker,
+        ConfigResource::Group(_) => Scope::Group,
+    }
+}
+
+/// States which configurations the simulation ignores although Kafka accepts them, so that nobody waits for an effect.
+pub fn say_not_simulated(scope: config::Scope, configs: &Configs, out: &mut Effects) {
+    for (name, value) in configs {
+        if config::lookup(scope, name).is_some_and(|key| !key.simulated) {
+            out.fact(Fact::ConfigNotSimulated { name: name.clone(), value: value.clone() });
+        }
+    }
+}
+
+/// Whether Kafka accepts new configurations of a resource together with its `present` ones (`ControllerConfigurationValidator`). Those of brokers
+/// are checked by a broker, which calls everything wrong with them an invalid request (`ConfigAdminManager.validateBrokerConfigChange`).
+pub(crate) fn check_configs(
+    resource: &ConfigResource,
+    present: Option<&SortedMap<Rc<str>, Rc<str>>>,
+    configs: &Configs,
+    server: &Config,
+) -> Result<(), Refused> {
+    let error = if matches!(resource, ConfigResource::Broker(_)) { ErrorCode::InvalidRequest } else { ErrorCode::InvalidConfig };
+    let refused = |wrong| Refused { error, message: None, config: Some(Rc::new(wrong)) };
+    let mut all = Config { scope: scope_of(resource), set: present.cloned().unwrap_or_default() };
+    for (name, value) in configs {
+        all.set(name, value).map_err(refused)?;
+    }
+    let checked = match resource {
+        ConfigResource::Topic(_) => config::check_topic(&all),
+        ConfigResource::Broker(id) => config::check_dynamic(&all, id.is_some()),
+        ConfigResource::Group(_) => config::check_group(&all, server),
+    };
+    checked.map_err(refused)
+}

@@ -1,0 +1,45 @@
+//! A voter's copy of the metadata log, which survives its process (ReplicatedLog).
+
+use crate::metadata::{MetadataBatch, MetadataRecord};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct MetadataLog {
+    batches: Vec<MetadataBatch>,
+}
+
+impl MetadataLog {
+    /// The offset of the next record.
+    pub fn end_offset(&self) -> i64 {
+        self.batches.last().map_or(0, MetadataBatch::next_offset)
+    }
+
+    /// The epoch of the last record; 0 if the log is empty.
+    pub fn last_epoch(&self) -> i32 {
+        self.batches.last().map_or(0, |b| b.epoch)
+    }
+
+    pub fn append(&mut self, epoch: i32, records: Rc<[MetadataRecord]>) {
+        self.batches.push(MetadataBatch { base_offset: self.end_offset(), epoch, records });
+    }
+
+    /// The batches between two offsets.
+    pub fn batches(&self, from: i64, to: i64) -> &[MetadataBatch] {
+        let first = self.batches.partition_point(|b| b.base_offset < from);
+        let last = self.batches.partition_point(|b| b.next_offset() <= to);
+        self.batches.get(first..last).unwrap_or(&[])
+    }
+
+    /// The largest epoch up to `epoch`, and its end offset (ReplicatedLog.endOffsetForEpoch).
+    pub fn end_of_epoch(&self, epoch: i32) -> (i32, i64) {
+        let behind = self.batches.partition_point(|b| b.epoch <= epoch);
+        self.batches[..behind].last().map_or((0, 0), |b| (b.epoch, b.next_offset()))
+    }
+
+    /// Removes everything from `offset` on.
+    pub fn truncate_to(&mut self, offset: i64) {
+        let keep = self.batches.partition_point(|b| b.next_offset() <= offset);
+        self.batches.truncate(keep);
+    }
+}

@@ -1,0 +1,359 @@
+//! A controller: a voter of the quorum that, once it leads, decides about the cluster and writes its decisions to the metadata log
+//! (QuorumController).
+
+mod apis;
+mod brokers;
+pub mod configs;
+mod directories;
+pub mod log;
+pub mod partition_change;
+mod partitions;
+pub mod placement;
+pub mod quorum;
+mod raft;
+pub mod reassignment;
+mod topics;
+
+use crate::config::Config;
+use crate::effect::{Effects, Incoming};
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::registration::LeaderRecoveryState::Recovering;
+use crate::metadata::registration::PartitionRegistration;
+use crate::metadata::{ConfigResource, MetadataImage, MetadataRecord};
+use crate::protocol::{CreatableTopic, FetchMetadata, Response};
+use crate::record::{Topic, TopicPartition};
+use crate::timer::{ControllerTimer, Timer};
+use crate::sim::network::Ticket;
+use crate::sim::{Micros, SortedMap};
+use log::MetadataLog;
+use quorum::{Quorum, QuorumRole, QuorumSettings};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct ControllerSettings {
+    pub session_timeout: Micros,
+    pub auto_leader_rebalance_enable: bool,
+    pub leader_imbalance_check_interval: Micros,
+    pub unclean_leader_election_interval: Micros,
+    pub unclean_leader_election_enable: bool,
+    pub min_insync_replicas: i32,
+    pub elr_enabled: bool,
+    pub bump_leader_epoch_on_isr_shrink: bool,
+    pub reassignment_awaits_all: bool,
+    pub num_partitions: i32,
+    pub default_replication_factor: i16,
+    pub quorum: QuorumSettings,
+    /// `server.properties`, for the limits of groups' configurations.
+    pub server: Rc<Config>,
+}
+
+/// What the active controller knows about a broker besides its registration (BrokerHeartbeatManager).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Contact {
+    /// The broker epoch of its last request.
+    pub epoch: i64,
+    pub last_at: Micros,
+    /// How far it had read the metadata log at that time.
+    pub metadata_offset: i64,
+    /// The end of the metadata log when its controlled shutdown began.
+    pub controlled_shutdown_offset: Option<i64>,
+}
+
+/// A fetch of the metadata log that waits for new records.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct DelayedFetch {
+    ticket: Ticket,
+    fetch: FetchMetadata,
+}
+
+/// What becomes known once everything written before it is committed.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+enum Deferred {
+    Fact(Fact),
+    Answer(Ticket, Response),
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Controller {
+    pub id: i32,
+    pub settings: ControllerSettings,
+    pub running: bool,
+    /// The cluster according to its log: up to the log end if it is the active controller, or else as far as it knows to be committed.
+    pub image: Rc<MetadataImage>,
+    /// The last requests of each broker; only the active controller knows them, and only in memory.
+    pub contacts: SortedMap<i32, Contact>,
+    pub quorum: Quorum,
+    /// Whether it is the active controller: it leads the quorum, and everything written before its epoch is committed.
+    pub is_active: bool,
+    log: MetadataLog,
+    /// The committed state, if it leads other voters.
+    committed: Option<Rc<MetadataImage>>,
+    batch: Vec<MetadataRecord>,
+    delayed_fetches: Vec<DelayedFetch>,
+    deferred: Vec<(i64, Deferred)>,
+    fence_check: u32,
+}
+
+impl Controller {
+    /// A controller that has never run. Its log begins with the record that formatting writes (BootstrapMetadata): the cluster's
+    /// `min.insync.replicas`.
+    pub fn new(id: i32, voters: Vec<i32>, settings: ControllerSettings) -> Controller {
+        let min_isr = Rc::from(settings.min_insync_replicas.to_string());
+        let mut controller = Controller {
+            id,
+            settings,
+            running: false,
+            image: Rc::default(),
+            contacts: SortedMap::new(),
+            quorum: Quorum::new(id, voters),
+            is_active: false,
+            log: MetadataLog::default(),
+            committed: None,
+            batch: Vec::new(),
+            delayed_fetches: Vec::new(),
+            deferred: Vec::new(),
+            fence_check: 0,
+        };
+        let record =
+            MetadataRecord::Config { resource: ConfigResource::Broker(None), name: "min.insync.replicas".into(), value: Some(min_isr) };
+        Rc::make_mut(&mut controller.image).apply(&record);
+        controller.log.append(0, Rc::from(vec![record]));
+        controller.quorum.high_watermark = controller.log.end_offset();
+        controller
+    }
+
+    /// The cluster as far as this controller knows to be committed.
+    pub fn committed(&self) -> &Rc<MetadataImage> {
+        self.committed.as_ref().unwrap_or(&self.image)
+    }
+
+    pub fn log(&self) -> &MetadataLog {
+        &self.log
+    }
+
+    pub fn start(&mut self, now: Micros, out: &mut Effects) {
+        self.running = true;
+        out.fact(Fact::Started);
+        self.initialize_quorum(now, out);
+    }
+
+    /// Becomes the active controller, and starts the session of every unfenced broker anew.
+    fn activate(&mut self, now: Micros, out: &mut Effects) {
+        self.is_active = true;
+        let epoch = self.quorum.epoch;
+        if !self.quorum.is_alone() {
+            out.fact(Fact::ControllerActivated { epoch });
+        }
+        for (id, broker) in &self.image.brokers {
+            if !broker.fenced {
+                let contact = Contact { epoch: broker.epoch, last_at: now, metadata_offset: -1, controlled_shutdown_offset: None };
+                self.contacts.insert(*id, contact);
+            }
+        }
+        self.schedule_fence_check(now, self.fence_interval(), out);
+        if self.settings.auto_leader_rebalance_enable {
+            self.wake(now + self.settings.leader_imbalance_check_interval, ControllerTimer::ElectPreferred(epoch), out);
+        }
+        self.wake(now + self.settings.unclean_leader_election_interval, ControllerTimer::ElectUnclean(epoch), out);
+    }
+
+    /// Stops leading the quorum. What wasn't committed is reverted, and waiting requests get NOT_CONTROLLER (QuorumController.renounce).
+    fn renounce(&mut self, out: &mut Effects) {
+        if self.quorum.role != QuorumRole::Leader {
+            return;
+        }
+        if self.is_active {
+            out.fact(Fact::ControllerRenounced { epoch: self.quorum.epoch });
+        }
+        self.is_active = false;
+        self.fence_check += 1;
+        self.contacts.clear();
+        self.batch.clear();
+        if let Some(committed) = self.committed.take() {
+            self.image = committed;
+        }
+        for (_, deferred) in std::mem::take(&mut self.deferred) {
+            if let Deferred::Answer(ticket, _) = deferred {
+                out.answer(ticket, Response::Error(ErrorCode::NotController));
+            }
+        }
+        for delayed in std::mem::take(&mut self.delayed_fetches) {
+            self.refuse_fetch(delayed.ticket, ErrorCode::NotLeaderOrFollower, out);
+        }
+    }
+
+    /// The process died; its log stays.
+    pub fn crash(&mut self) {
+        self.running = false;
+        self.is_active = false;
+        self.fence_check += 1;
+        if let Some(committed) = self.committed.take() {
+            self.image = committed;
+        }
+        self.quorum.crash();
+        self.contacts.clear();
+        self.delayed_fetches.clear();
+        self.deferred.clear();
+        self.batch.clear();
+    }
+
+    pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        if !self.on_quorum_request(now, incoming.ticket, &incoming.request, out) {
+            self.on_controller_request(now, incoming, out);
+        }
+        self.commit(now, out);
+    }
+
+    /// Creates a topic without any request.
+    pub fn adopt_topic(&mut self, now: Micros, topic: &CreatableTopic, out: &mut Effects) -> Result<(), ErrorCode> {
+        let created = self.create_topic(topic, out).map_err(|refused| refused.error);
+        self.commit(now, out);
+        created
+    }
+
+    pub fn on_timer(&mut self, now: Micros, timer: ControllerTimer, out: &mut Effects) {
+        if !self.running {
+            return;
+        }
+        match timer {
+            ControllerTimer::FenceStaleBroker(number) => {
+                if number == self.fence_check {
+                    self.fence_stale_broker(now, out);
+                }
+            }
+            ControllerTimer::ElectPreferred(epoch) => {
+                if self.is_active && epoch == self.quorum.epoch {
+                    self.elect_preferred_leaders();
+                    self.wake(now + self.settings.leader_imbalance_check_interval, timer, out);
+                }
+            }
+            ControllerTimer::ElectUnclean(epoch) => {
+                if self.is_active && epoch == self.quorum.epoch {
+                    self.elect_unclean_leaders();
+                    self.wake(now + self.settings.unclean_leader_election_interval, timer, out);
+                }
+            }
+            ControllerTimer::FetchDue(ticket) => self.on_fetch_due(ticket, out),
+            ControllerTimer::Quorum(set_for) => self.on_quorum_timer(now, set_for, out),
+            ControllerTimer::BeginQuorumEpoch(epoch) => self.on_begin_quorum_epoch_timer(now, epoch, out),
+            ControllerTimer::Fetch(epoch) => self.on_fetch_timer(epoch, out),
+            ControllerTimer::Exit => out.exit(),
+        }
+        self.commit(now, out);
+    }
+
+    fn wake(&self, at: Micros, timer: ControllerTimer, out: &mut Effects) {
+        out.wake(at, Timer::Controller(timer));
+    }
+
+    /// States a fact once everything written so far is committed.
+    fn say(&mut self, fact: Fact) {
+        self.deferred.push((self.image.end_offset, Deferred::Fact(fact)));
+    }
+
+    /// Writes a record. Its own image changes at once, the others when they fetch it.
+    fn write(&mut self, record: MetadataRecord) {
+        let before = match &record {
+            MetadataRecord::PartitionChange { partition, .. } => self.image.partition(partition).cloned(),
+            _ => None,
+        };
+        Rc::make_mut(&mut self.image).apply(&record);
+        if let (Some(before), MetadataRecord::PartitionChange { partition, .. }) = (before, &record)
+            && let Some(after) = self.image.partition(partition).cloned()
+        {
+            self.say_changes(partition, &before, &after);
+        }
+        self.batch.push(record);
+    }
+
+    /// Ends a batch of records, and releases what waited for a commit. A single voter commits whatever it writes.
+    fn commit(&mut self, now: Micros, out: &mut Effects) {
+        let wrote = !self.batch.is_empty();
+        if wrote {
+            let batch: Rc<[MetadataRecord]> = std::mem::take(&mut self.batch).into();
+            self.log.append(self.quorum.epoch, batch);
+            self.advance_high_watermark(now, out);
+        }
+        self.say_deferred(out);
+        if wrote {
+            self.answer_delayed_fetches(out);
+        }
+    }
+
+    /// Advances the high watermark to what a majority of voters holds.
+    fn advance_high_watermark(&mut self, now: Micros, out: &mut Effects) {
+        if self.quorum.role == QuorumRole::Leader
+            && let Some(offset) = self.quorum.next_high_watermark(&self.log)
+        {
+            self.quorum.high_watermark = offset;
+            self.apply_committed();
+            if !self.is_active {
+                self.activate(now, out);
+            }
+            self.say_deferred(out);
+            self.answer_delayed_fetches(out);
+        }
+    }
+
+    /// Applies newly committed records to the committed state.
+    fn apply_committed(&mut self) {
+        let image = match &mut self.committed {
+            Some(committed) => committed,
+            None if self.quorum.role == QuorumRole::Leader => return,
+            None => &mut self.image,
+        };
+        let image = Rc::make_mut(image);
+        for batch in self.log.batches(image.end_offset, self.quorum.high_watermark) {
+            for record in &*batch.records {
+                image.apply(record);
+            }
+        }
+    }
+
+    fn say_deferred(&mut self, out: &mut Effects) {
+        let committed = self.quorum.high_watermark;
+        // Another voter hasn't written anything, so its responses needn't wait.
+        let ready = if self.quorum.role == QuorumRole::Leader {
+            self.deferred.partition_point(|(offset, _)| *offset <= committed)
+        } else {
+            self.deferred.len()
+        };
+        for (_, deferred) in self.deferred.drain(..ready) {
+            match deferred {
+                Deferred::Fact(fact) => out.fact(fact),
+                Deferred::Answer(ticket, response) => out.answer(ticket, response),
+            }
+        }
+    }
+
+    fn say_changes(&mut self, partition: &TopicPartition, before: &PartitionRegistration, after: &PartitionRegistration) {
+        if before.leader_epoch != after.leader_epoch {
+            let unclean = after.leader_recovery_state == Recovering && before.leader_recovery_state != Recovering;
+            self.say(Fact::LeaderElected {
+                partition: partition.clone(),
+                from: before.leader,
+                to: after.leader,
+                leader_epoch: after.leader_epoch,
+                unclean,
+            });
+        }
+        // As they are assigned: the first one alive would lead next.
+        let in_order = |ids: &[i32]| {
+            let mut ids = ids.to_vec();
+            ids.sort_by_cached_key(|id| (after.replicas.iter().position(|replica| replica == id).unwrap_or(usize::MAX), *id));
+            ids
+        };
+        let (from, to) = (in_order(&before.isr), in_order(&after.isr));
+        if from != to {
+            self.say(Fact::IsrChanged { partition: partition.clone(), from, to });
+        }
+    }
+
+    /// The value for this topic, or else the cluster's dynamic default.
+    fn topic_value(&self, topic: &Topic, name: &str) -> Option<&Rc<str>> {
+        let cluster = || self.image.configs.get(&ConfigResource::Broker(None)).and_then(|c| c.get(name));
+        self.image.topic_config(topic, name).or_else(cluster)
+    }
+}

@@ -1,0 +1,84 @@
+//! Moves a partition to other brokers: start, completion and cancellation.
+
+use super::partition_change::{ElectionRules, PartitionChangeBuilder};
+use crate::errors::ErrorCode;
+use crate::metadata::registration::{PartitionChange, PartitionRegistration};
+
+/// A reassignment that is complete.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CompletedReassignment {
+    pub replicas: Vec<i32>,
+    pub isr: Vec<i32>,
+}
+
+fn minus(a: &[i32], b: &[i32]) -> Vec<i32> {
+    a.iter().copied().filter(|id| !b.contains(id)).collect()
+}
+
+/// Completes a reassignment once the added replicas are in the ISR. Those that stay are awaited as well if there will be fewer replicas than
+/// before, or with `awaits_all` (PartitionReassignmentReplicas.maybeCompleteReassignment). A reassignment that replaces another and adds nothing
+/// keeps the list of what the other added: if it removes one of those, it never ends.
+pub fn complete(removing: &[i32], adding: &[i32], replicas: &[i32], target_isr: &[i32], awaits_all: bool) -> Option<CompletedReassignment> {
+    if removing.is_empty() && adding.is_empty() {
+        return None;
+    }
+    let done = CompletedReassignment { replicas: minus(replicas, removing), isr: minus(target_isr, removing) };
+    let nothing_left = !removing.is_empty() && (done.replicas.is_empty() || done.isr.is_empty());
+    let is_synced = |replicas: &[i32]| replicas.iter().all(|replica| done.isr.contains(replica));
+    let is_complete = match awaits_all {
+        true => is_synced(&done.replicas),
+        false => is_synced(adding) && (adding.len() >= removing.len() || is_synced(&done.replicas)),
+    };
+    (!nothing_left && is_complete).then_some(done)
+}
+
+/// Starts to move a partition. It has both target and former replicas until the reassignment is complete, which it is at once if only their
+/// order changes.
+pub fn start(
+    partition: &PartitionRegistration,
+    target: &[i32],
+    rules: &ElectionRules,
+    active: &dyn Fn(i32) -> bool,
+) -> Option<PartitionChange> {
+    let mut removing = minus(&partition.replicas, target);
+    let mut adding = minus(target, &partition.replicas);
+    removing.sort();
+    removing.dedup();
+    adding.sort();
+    adding.dedup();
+    let mut builder = PartitionChangeBuilder::new(partition, rules, active);
+    builder.target_replicas = target.iter().chain(&removing).copied().collect();
+    if !removing.is_empty() {
+        builder.target_removing = removing;
+    }
+    if !adding.is_empty() {
+        builder.target_adding = adding;
+    }
+    builder.build()
+}
+
+/// Cancels a reassignment (PartitionReassignmentRevert). This fails if only added replicas are in sync, unless unclean elections are
+/// allowed.
+pub fn cancel(
+    partition: &PartitionRegistration,
+    rules: &ElectionRules,
+    active: &dyn Fn(i32) -> bool,
+) -> Result<Option<PartitionChange>, ErrorCode> {
+    if partition.removing_replicas.is_empty() && partition.adding_replicas.is_empty() {
+        return Err(ErrorCode::NoReassignmentInProgress);
+    }
+    let replicas = minus(&partition.replicas, &partition.adding_replicas);
+    let mut isr = minus(&partition.isr, &partition.adding_replicas);
+    if isr.is_empty() {
+        match replicas.first() {
+            Some(first) if rules.unclean_leader_election_enable => isr.push(*first),
+            _ => return Err(ErrorCode::InvalidReplicaAssignment),
+        }
+    }
+    let mut builder = PartitionChangeBuilder::new(partition, rules, active);
+    builder.target_isr = isr;
+    builder.target_replicas = replicas;
+    builder.target_removing.clear();
+    builder.target_adding.clear();
+    Ok(builder.build())
+}

@@ -1,0 +1,168 @@
+//! Creates, extends, configures and deletes topics.
+
+use super::Controller;
+use super::configs::{check_configs, say_not_simulated};
+use super::placement::{self, StripedReplicaPlacer, UsableBroker};
+use crate::config;
+use crate::effect::Effects;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
+use crate::metadata::{ConfigResource, MetadataRecord};
+use crate::protocol::{CreatableTopic, Placement, Refused};
+use crate::record::{Topic, TopicId, TopicPartition, is_internal, is_valid_topic_name};
+use crate::sim::SortedMap;
+use std::rc::Rc;
+
+/// How many partitions a request may add.
+const MAX_NEW_PARTITIONS: i32 = 10_000;
+
+/// The topic whose metrics could be taken for those of a new one: they have `_` for each `.` (`Topic.hasCollisionChars`).
+fn collision<'a>(new: &Topic, mut topics: impl Iterator<Item = &'a Topic>) -> Option<&'a Topic> {
+    let unified = |topic: &Topic| topic.replace('.', "_");
+    topics.find(|topic| new.contains(['.', '_']) && unified(topic) == unified(new))
+}
+
+/// What is wrong with the name of a topic (`Topic.detectInvalidTopic`).
+fn invalid_name(name: &str) -> Refused {
+    let reason = match name {
+        "" => "the empty string is not allowed".to_owned(),
+        "." | ".." => format!("'{name}' is not allowed"),
+        _ if name.len() > 249 => format!("the length of '{name}' is longer than the max allowed length 249"),
+        _ => format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
+    };
+    (ErrorCode::InvalidTopicException, format!("Topic name is invalid: {reason}")).into()
+}
+
+impl Controller {
+    pub(super) fn create_topic(&mut self, topic: &CreatableTopic, out: &mut Effects) -> Result<(), Refused> {
+        if !is_valid_topic_name(&topic.topic) {
+            return Err(invalid_name(&topic.topic));
+        }
+        if self.image.topics.contains_key(&topic.topic) {
+            return Err((ErrorCode::TopicAlreadyExists, format!("Topic '{}' already exists.", topic.topic)).into());
+        }
+        if let Some(other) = collision(&topic.topic, self.image.topics.keys()) {
+            let message = format!("Topic '{}' collides with existing topic: {other}", topic.topic);
+            return Err((ErrorCode::InvalidTopicException, message).into());
+        }
+        check_configs(&ConfigResource::Topic(topic.topic.clone()), None, &topic.configs, &self.settings.server)?;
+        let registrations = match &topic.placement {
+            Placement::Automatic { partitions, replication_factor } => {
+                let partitions = if *partitions == -1 { self.settings.num_partitions } else { *partitions };
+                let factor = if *replication_factor == -1 { self.settings.default_replication_factor } else { *replication_factor };
+                if partitions <= 0 {
+                    return Err(ErrorCode::InvalidPartitions.into());
+                }
+                if partitions > MAX_NEW_PARTITIONS {
+                    return Err(ErrorCode::PolicyViolation.into());
+                }
+                self.registrations(&self.place(partitions, i32::from(factor), out)?, false)?
+            }
+            Placement::Manual(assignments) => {
+                let by_partition: SortedMap<i32, Vec<i32>> = (0..).zip(assignments.iter().cloned()).collect();
+                if by_partition.is_empty() {
+                    return Err(ErrorCode::InvalidPartitions.into());
+                }
+                let image = self.image.clone();
+                placement::check_manual_assignment(&by_partition, &|id| image.brokers.contains_key(&id))?;
+                self.registrations(assignments, true)?
+            }
+            Placement::Existing(partitions) => {
+                let may_be = |p: &PartitionRegistration| {
+                    (p.leader == NO_LEADER || self.image.is_active(p.leader))
+                        && p.replicas.iter().all(|id| self.image.brokers.contains_key(id))
+                };
+                if !partitions.iter().all(may_be) {
+                    return Err(ErrorCode::InvalidReplicaAssignment.into());
+                }
+                let known =
+                    |p: &PartitionRegistration| PartitionRegistration { directories: self.directories(&p.replicas, p), ..p.clone() };
+                partitions.iter().map(known).collect()
+            }
+        };
+        let replication_factor = registrations.first().map_or(0, |r| r.replicas.len() as i32);
+        let id = TopicId(self.image.end_offset as u32);
+        self.write(MetadataRecord::Topic { topic: topic.topic.clone(), id });
+        // Nobody chose the configuration of an internal topic.
+        if !is_internal(&topic.topic) {
+            say_not_simulated(config::Scope::Topic, &topic.configs, out);
+        }
+        for (name, value) in &topic.configs {
+            let resource = ConfigResource::Topic(topic.topic.clone());
+            self.write(MetadataRecord::Config { resource, name: name.clone(), value: Some(value.clone()) });
+        }
+        self.say(Fact::TopicCreated { topic: topic.topic.clone(), partitions: registrations.len() as i32, replication_factor });
+        self.add(&topic.topic, 0, registrations);
+        Ok(())
+    }
+
+    fn add(&mut self, topic: &Topic, first: i32, registrations: Vec<PartitionRegistration>) {
+        for (partition, registration) in (first..).zip(registrations) {
+            let partition = TopicPartition::new(topic, partition);
+            self.write(MetadataRecord::Partition { partition, registration: Rc::new(registration) });
+        }
+    }
+
+    /// Chooses the replicas of new partitions.
+    fn place(&self, partitions: i32, replication_factor: i32, out: &mut Effects) -> Result<Vec<Vec<i32>>, Refused> {
+        // Once fenced, a stopped broker counts again (BrokerHeartbeatManager.touch).
+        let usable = self.image.brokers.iter().filter(|(_, b)| b.fenced || !b.in_controlled_shutdown);
+        let brokers: Vec<_> = usable.map(|(id, b)| UsableBroker { id: *id, rack: b.rack.clone(), fenced: b.fenced }).collect();
+        let mut placer = StripedReplicaPlacer::new(&brokers, out.rng);
+        let refused = |(error, why)| (error, format!("Unable to replicate the partition {replication_factor} time(s): {why}")).into();
+        (0..partitions).map(|_| placer.place(replication_factor, out.rng).map_err(refused)).collect()
+    }
+
+    /// The first state of new partitions: all active replicas are in sync, and the first of them leads.
+    fn registrations(&self, assignments: &[Vec<i32>], manual: bool) -> Result<Vec<PartitionRegistration>, Refused> {
+        let nobody = if manual { ErrorCode::InvalidReplicaAssignment } else { ErrorCode::InvalidReplicationFactor };
+        let registration = |replicas: &Vec<i32>| {
+            let isr: Vec<i32> = replicas.iter().copied().filter(|id| self.image.is_active(*id)).collect();
+            let leader = *isr.first().ok_or(nobody)?;
+            let directories = self.directories(replicas, &PartitionRegistration::default());
+            Ok(PartitionRegistration { replicas: replicas.clone(), directories, isr, leader, ..PartitionRegistration::default() })
+        };
+        assignments.iter().map(registration).collect()
+    }
+
+    pub(super) fn create_partitions(
+        &mut self,
+        topic: &Topic,
+        count: i32,
+        replicas: Option<&[Vec<i32>]>,
+        out: &mut Effects,
+    ) -> Result<(), Refused> {
+        let image = self.image.clone();
+        let t = image.topics.get(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        let from = t.partitions.len() as i32;
+        if count <= from {
+            let message = format!("The topic {topic} currently has {from} partition(s); {count} would not be an increase.");
+            return Err((ErrorCode::InvalidPartitions, message).into());
+        }
+        if count - from > MAX_NEW_PARTITIONS {
+            return Err(ErrorCode::PolicyViolation.into());
+        }
+        let factor = t.partitions.first().map_or(1, |p| p.replicas.len());
+        let registrations = match replicas {
+            None => self.registrations(&self.place(count - from, factor as i32, out)?, false)?,
+            Some(assignments) if assignments.len() as i32 != count - from => return Err(ErrorCode::InvalidReplicaAssignment.into()),
+            Some(assignments) => {
+                for replicas in assignments {
+                    placement::check_manual_replicas(replicas, Some(factor), &|id| image.brokers.contains_key(&id))?;
+                }
+                self.registrations(assignments, true)?
+            }
+        };
+        self.say(Fact::PartitionsAdded { topic: topic.clone(), from, to: count });
+        self.add(topic, from, registrations);
+        Ok(())
+    }
+
+    pub(super) fn delete_topic(&mut self, topic: &Topic) -> Result<(), Refused> {
+        let id = self.image.topics.get(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?.id;
+        self.write(MetadataRecord::RemoveTopic { topic: topic.clone(), id });
+        self.say(Fact::TopicDeleted { topic: topic.clone() });
+        Ok(())
+    }
+}

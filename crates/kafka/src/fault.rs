@@ -1,0 +1,196 @@
+//! What can be made to happen to a request: its server refuses it, or it or its response comes late or never.
+
+use super::errors::ErrorCode;
+use super::metadata::ConfigResource;
+use super::protocol::group::GroupRequest;
+use super::protocol::{AdminRequest, Api, Request};
+use super::record::TopicPartition;
+use crate::sim::Micros;
+use serde::{Deserialize, Serialize};
+
+/// One of the two messages of a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Part {
+    Request,
+    Response,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Fault {
+    /// The server answers with this error, and does nothing else.
+    Error(ErrorCode),
+    /// The message comes so much later.
+    Delay(Part, Micros),
+    /// The connection breaks in its place. A client that gets no response doesn't know whether the request took effect.
+    Lose(Part),
+}
+
+/// The errors with which a server can refuse a request of this API, as Kafka's response classes list them. Those that come after the work
+/// is done, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND, are not among them.
+pub fn errors_of(api: Api) -> Vec<ErrorCode> {
+    use ErrorCode as E;
+    let coordinator = [E::CoordinatorLoadInProgress, E::CoordinatorNotAvailable, E::NotCoordinator];
+    let is_coordinated = |own: &[E]| [&coordinator, own].concat();
+    let group = |own: &[E]| is_coordinated(&[&[E::GroupAuthorizationFailed], own].concat());
+    let transaction = |own: &[E]| {
+        let all = [E::TransactionalIdAuthorizationFailed, E::InvalidProducerEpoch, E::ProducerFenced, E::ConcurrentTransactions];
+        is_coordinated(&[&all, own].concat())
+    };
+    let partition = |own: &[E]| {
+        let all = [E::UnknownTopicOrPartition, E::NotLeaderOrFollower, E::KafkaStorageError, E::TopicAuthorizationFailed];
+        [&all, own].concat()
+    };
+    let admin = |own: &[E]| {
+        let all = [E::ClusterAuthorizationFailed, E::TopicAuthorizationFailed, E::InvalidRequest, E::PolicyViolation];
+        [&all, own].concat()
+    };
+    let mut errors = match api {
+        Api::Produce => partition(&[
+            E::NotEnoughReplicas,
+            E::CorruptMessage,
+            E::MessageTooLarge,
+            E::RecordListTooLarge,
+            E::InvalidTopicException,
+            E::InvalidRequiredAcks,
+            E::InvalidTimestamp,
+            E::InvalidRecord,
+            E::UnsupportedCompressionType,
+            E::OutOfOrderSequenceNumber,
+            E::DuplicateSequenceNumber,
+            E::UnknownProducerId,
+            E::InvalidProducerEpoch,
+            E::InvalidProducerIdMapping,
+            E::InvalidTxnState,
+            E::TransactionAbortable,
+            E::ClusterAuthorizationFailed,
+            E::TransactionalIdAuthorizationFailed,
+        ]),
+        Api::Fetch => partition(&[
+            E::OffsetOutOfRange,
+            E::FencedLeaderEpoch,
+            E::UnknownLeaderEpoch,
+            E::ReplicaNotAvailable,
+            E::CorruptMessage,
+            E::UnsupportedCompressionType,
+        ]),
+        Api::ListOffsets => {
+            partition(&[E::FencedLeaderEpoch, E::UnknownLeaderEpoch, E::ReplicaNotAvailable, E::LeaderNotAvailable, E::OffsetNotAvailable])
+        }
+        Api::OffsetForLeaderEpoch => partition(&[E::FencedLeaderEpoch, E::UnknownLeaderEpoch, E::ReplicaNotAvailable]),
+        Api::Metadata => vec![E::UnknownTopicOrPartition, E::LeaderNotAvailable, E::InvalidTopicException, E::TopicAuthorizationFailed],
+        Api::FindCoordinator => vec![E::CoordinatorNotAvailable, E::GroupAuthorizationFailed, E::TransactionalIdAuthorizationFailed],
+        Api::JoinGroup => group(&[
+            E::UnknownMemberId,
+            E::RebalanceInProgress,
+            E::InconsistentGroupProtocol,
+            E::InvalidSessionTimeout,
+            E::InvalidGroupId,
+            E::GroupMaxSizeReached,
+            E::FencedInstanceId,
+        ]),
+        Api::SyncGroup => {
+            group(&[E::UnknownMemberId, E::IllegalGeneration, E::RebalanceInProgress, E::InconsistentGroupProtocol, E::FencedInstanceId])
+        }
+        Api::Heartbeat => group(&[E::UnknownMemberId, E::IllegalGeneration, E::RebalanceInProgress, E::FencedInstanceId]),
+        Api::LeaveGroup => group(&[E::UnknownMemberId, E::FencedInstanceId]),
+        Api::ConsumerGroupHeartbeat => group(&[
+            E::UnknownMemberId,
+            E::FencedMemberEpoch,
+            E::UnreleasedInstanceId,
+            E::UnsupportedAssignor,
+            E::GroupMaxSizeReached,
+            E::InvalidRequest,
+        ]),
+        Api::OffsetCommit => group(&[
+            E::UnknownMemberId,
+            E::IllegalGeneration,
+            E::RebalanceInProgress,
+            E::StaleMemberEpoch,
+            E::FencedInstanceId,
+            E::OffsetMetadataTooLarge,
+            E::UnknownTopicOrPartition,
+            E::TopicAuthorizationFailed,
+        ]),
+        Api::OffsetFetch => group(&[E::UnknownMemberId, E::StaleMemberEpoch]),
+        Api::OffsetDelete | Api::DeleteGroups => group(&[E::GroupIdNotFound, E::NonEmptyGroup, E::InvalidGroupId]),
+        Api::InitProducerId => transaction(&[E::ClusterAuthorizationFailed, E::InvalidTransactionTimeout]),
+        Api::AddPartitionsToTxn => transaction(&[
+            E::InvalidTxnState,
+            E::InvalidProducerIdMapping,
+            E::UnknownTopicOrPartition,
+            E::TopicAuthorizationFailed,
+            E::TransactionAbortable,
+        ]),
+        Api::TxnOffsetCommit => transaction(&[
+            E::GroupAuthorizationFailed,
+            E::UnknownMemberId,
+            E::IllegalGeneration,
+            E::FencedInstanceId,
+            E::OffsetMetadataTooLarge,
+            E::TransactionAbortable,
+        ]),
+        Api::EndTxn => transaction(&[E::InvalidTxnState, E::InvalidProducerIdMapping, E::TransactionAbortable]),
+        Api::ShareGroupHeartbeat => group(&[E::UnknownMemberId, E::GroupMaxSizeReached, E::InvalidRequest]),
+        Api::ShareFetch | Api::ShareAcknowledge => {
+            vec![E::GroupAuthorizationFailed, E::ShareSessionNotFound, E::InvalidShareSessionEpoch, E::InvalidRequest]
+        }
+        Api::CreateTopics => admin(&[
+            E::TopicAlreadyExists,
+            E::InvalidTopicException,
+            E::InvalidPartitions,
+            E::InvalidReplicationFactor,
+            E::InvalidReplicaAssignment,
+            E::InvalidConfig,
+            E::ThrottlingQuotaExceeded,
+        ]),
+        Api::CreatePartitions => {
+            admin(&[E::UnknownTopicOrPartition, E::InvalidPartitions, E::InvalidReplicaAssignment, E::ThrottlingQuotaExceeded])
+        }
+        Api::DeleteTopics => admin(&[E::UnknownTopicOrPartition, E::TopicDeletionDisabled, E::ThrottlingQuotaExceeded]),
+        Api::DeleteRecords => partition(&[E::OffsetOutOfRange]),
+        Api::IncrementalAlterConfigs => admin(&[E::UnknownTopicOrPartition, E::InvalidConfig]),
+        _ => return Vec::new(),
+    };
+    errors.push(E::UnknownServerError);
+    errors
+}
+
+/// Whether this is the name of the partition or of its topic.
+pub fn is_called(partition: &TopicPartition, name: &str) -> bool {
+    let number = name.strip_prefix(&*partition.topic);
+    number.is_some_and(|rest| rest.is_empty() || rest.strip_prefix('-').is_some_and(|number| number.parse() == Ok(partition.partition)))
+}
+
+/// Whether a request is about this topic, partition, group or transactional id. Later fetches of a session don't name what they are about.
+pub fn is_about(request: &Request, name: &str) -> bool {
+    let is_called = |partition: &TopicPartition| is_called(partition, name);
+    match request {
+        Request::Metadata { topics, .. } => topics.iter().any(|topic| **topic == *name),
+        Request::Produce { batches, .. } => batches.iter().any(|(partition, _)| is_called(partition)),
+        Request::Fetch(fetch) => fetch.partitions.iter().any(|asked| is_called(&asked.partition)),
+        Request::ListOffsets { partitions, .. } => partitions.iter().any(|(partition, ..)| is_called(partition)),
+        Request::OffsetForLeaderEpoch { partitions } => partitions.iter().any(|(partition, ..)| is_called(partition)),
+        Request::AlterPartition { changes, .. } => changes.iter().any(|change| is_called(&change.partition)),
+        Request::Group(GroupRequest::FindCoordinator { group }) => **group == *name,
+        Request::Group(request) => request.group().is_some_and(|group| **group == *name),
+        Request::Transaction(request) => **request.id() == *name,
+        Request::Share(request) => **request.group() == *name,
+        Request::Admin(request) => administers(request, name),
+        _ => false,
+    }
+}
+
+fn administers(request: &AdminRequest, name: &str) -> bool {
+    match request {
+        AdminRequest::CreateTopics(topics) => topics.iter().any(|created| *created.topic == *name),
+        AdminRequest::DeleteTopics(topics) => topics.iter().any(|topic| **topic == *name),
+        AdminRequest::CreatePartitions { topic, .. } => **topic == *name,
+        AdminRequest::AlterConfigs { resource: ConfigResource::Topic(of) | ConfigResource::Group(of), .. } => **of == *name,
+        AdminRequest::AlterConsumerGroupOffsets { group, .. } | AdminRequest::AlterShareGroupOffsets { group, .. } => **group == *name,
+        AdminRequest::DeleteRecords { partition, .. }
+        | AdminRequest::ElectLeaders { partition, .. }
+        | AdminRequest::AlterPartitionReassignments { partition, .. } => is_called(partition, name),
+        AdminRequest::Validate(request) => administers(request, name),
+        AdminRequest::AlterConfigs { .. } | AdminRequest::UnregisterBroker { .. } => false,
+    }
+}

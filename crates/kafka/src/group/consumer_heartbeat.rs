@@ -1,0 +1,446 @@
+//! ConsumerGroupHeartbeat, the one request of the consumer protocol: it joins, reports, acknowledges and leaves
+//! (GroupMetadataManager.consumerGroupHeartbeat).
+
+use super::assignor::ServerAssignor;
+use super::classic_group::ClassicGroup;
+use super::config::ConsumerGroupConfig;
+use super::consumer_group::{AWAY, ConsumerGroup, ConsumerMember};
+use super::effects::{Context, Purpose};
+use super::kind::Kind;
+use super::reconciliation::Reconciliation;
+use super::state::GroupState;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::{ConfigResource, MetadataImage};
+use crate::protocol::group::{ConsumerGroupHeartbeat, GroupResponse};
+use crate::record::TopicPartition;
+use crate::record::coordinator::{ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, MemberState, Owned};
+use crate::timer::GroupTimer;
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros};
+use std::rc::Rc;
+
+/// The member epoch of a member that joins.
+pub(super) const JOINING: i32 = 0;
+/// The member epoch of a member that leaves.
+const LEAVING: i32 = -1;
+
+/// The response to a failed heartbeat.
+pub(super) fn heartbeat_error(error: ErrorCode) -> GroupResponse {
+    GroupResponse::ConsumerGroupHeartbeat { error, epoch: -1, heartbeat_interval_ms: 0, assignment: None }
+}
+
+/// What a request changes in a group, and what the group was before.
+pub(super) struct Change {
+    pub(super) records: Vec<CoordinatorRecord>,
+    /// To go back to if the records can't be written.
+    former: Option<Box<Kind>>,
+    state: GroupState,
+    target_epoch: i32,
+}
+
+impl Change {
+    pub(super) fn new(state: GroupState, target_epoch: i32) -> Change {
+        Change { records: Vec::new(), former: None, state, target_epoch }
+    }
+
+    /// Keeps the group as it is before its first change.
+    pub(super) fn keep(&mut self, group: impl FnOnce() -> Kind) {
+        self.former.get_or_insert_with(|| Box::new(group()));
+    }
+
+    /// Writes what has changed, and answers once that is committed.
+    pub(super) fn write(self, partition: i32, group: &Rc<str>, answer: Answer, cx: &mut Context) {
+        if !self.records.is_empty() {
+            cx.append(partition, group, self.records, Purpose::ConsumerGroup { answer, former: self.former });
+        } else if let Some((ticket, response)) = answer {
+            cx.answer(ticket, response);
+        }
+    }
+}
+
+/// The response that waits for a change.
+pub(super) type Answer = Option<(Ticket, GroupResponse)>;
+
+impl ConsumerGroup {
+    pub(super) fn begin_change(&self) -> Change {
+        Change::new(self.state(), self.target_epoch)
+    }
+
+    /// Applies a record, which [`ConsumerGroup::end_change`] will write.
+    pub(super) fn change(&mut self, record: ConsumerGroupRecord, change: &mut Change, cx: &mut Context) {
+        change.keep(|| Kind::Consumer(self.clone()));
+        self.apply(&record, cx);
+        change.records.push(CoordinatorRecord::ConsumerGroup { group: self.id.clone(), record });
+    }
+
+    /// Writes what has changed, and answers once that is committed.
+    pub(super) fn end_change(&mut self, change: Change, answer: Answer, cx: &mut Context) {
+        self.report(&change, cx);
+        change.write(self.partition, &self.id, answer, cx);
+    }
+
+    fn report(&self, change: &Change, cx: &mut Context) {
+        let (group, state) = (self.id.clone(), self.state());
+        let is_new = (state, self.target_epoch) != (change.state, change.target_epoch);
+        match state {
+            GroupState::Stable if is_new => cx.fact(Fact::GroupStable {
+                group,
+                generation: self.target_epoch,
+                protocol: self.assignor_name(cx.default_assignor()),
+                members: self.members.len() as i32,
+            }),
+            GroupState::Empty if is_new => cx.fact(Fact::GroupEmpty { group }),
+            GroupState::Assigning | GroupState::Reconciling if matches!(change.state, GroupState::Stable | GroupState::Empty) => {
+                cx.fact(Fact::RebalanceStarted { group, generation: self.epoch });
+            }
+            _ => {}
+        }
+    }
+
+    /// Handles a heartbeat with which a member joins or goes on.
+    pub(super) fn heartbeat(
+        &mut self,
+        ticket: Ticket,
+        heartbeat: &ConsumerGroupHeartbeat,
+        mut change: Change,
+        config: ConsumerGroupConfig,
+        image: &MetadataImage,
+        cx: &mut Context,
+    ) {
+        let config = of_group(config, &self.id, image);
+        let id = &heartbeat.member_id;
+        if let Err(error) = self.admit(heartbeat, &config, &mut change, cx) {
+            return cx.answer(ticket, heartbeat_error(error));
+        }
+        let former = self.members.get(id).map(|member| member.current.assigned.clone()).unwrap_or_default();
+        let known = self.members.get(id).map(|member| &*member.metadata);
+        let metadata = MemberMetadata {
+            client_id: heartbeat.client_id.clone(),
+            // franz-go leaves it out when nothing has changed.
+            instance_id: heartbeat.instance_id.clone().or(known.and_then(|m| m.instance_id.clone())),
+            rebalance_timeout_ms: heartbeat.rebalance_timeout_ms.or(known.map(|m| m.rebalance_timeout_ms)).unwrap_or(-1),
+            topics: heartbeat.topics.clone().or(known.map(|m| m.topics.clone())).unwrap_or_default(),
+            regex: heartbeat.regex.clone().or(known.and_then(|m| m.regex.clone())).filter(|regex| !regex.is_empty()),
+            assignor: heartbeat.assignor.clone().or(known.and_then(|m| m.assignor.clone())),
+            classic: None,
+        };
+        self.update_member(id, metadata, heartbeat.owned.as_deref(), &config, image, &mut change, cx);
+        self.restart_session(id, &config, cx);
+        let Some(member) = self.members.get(id) else { return };
+        let is_full = heartbeat.rebalance_timeout_ms.is_some() && heartbeat.topics.is_some() && heartbeat.owned.is_some();
+        let wants_all = heartbeat.epoch == JOINING || is_full || member.current.assigned != former;
+        let response = GroupResponse::ConsumerGroupHeartbeat {
+            error: ErrorCode::None,
+            epoch: member.current.epoch,
+            heartbeat_interval_ms: config.heartbeat_interval_ms,
+            assignment: wants_all.then(|| member.current.assigned.keys().cloned().collect()),
+        };
+        self.end_change(change, Some((ticket, response)), cx);
+    }
+
+    /// Whether the member may send this heartbeat. A static member that comes back takes the place of its former self.
+    fn admit(
+        &mut self,
+        heartbeat: &ConsumerGroupHeartbeat,
+        config: &ConsumerGroupConfig,
+        change: &mut Change,
+        cx: &mut Context,
+    ) -> Result<(), ErrorCode> {
+        let id = &heartbeat.member_id;
+        let is_full = self.members.len() >= usize::try_from(config.max_size).unwrap_or(0);
+        if is_full && !self.members.contains_key(id) {
+            return Err(ErrorCode::GroupMaxSizeReached);
+        }
+        let Some(instance) = &heartbeat.instance_id else {
+            return match self.members.get(id) {
+                Some(member) => check_epoch(&member.current, heartbeat),
+                None if heartbeat.epoch == JOINING => Ok(()),
+                None => Err(ErrorCode::UnknownMemberId),
+            };
+        };
+        match self.static_member(instance).map(|(id, member)| (id.clone(), member)) {
+            None if heartbeat.epoch == JOINING => Ok(()),
+            None => Err(ErrorCode::UnknownMemberId),
+            Some((_, member)) if heartbeat.epoch == JOINING => {
+                if member.metadata.classic.is_none() && member.current.epoch != AWAY {
+                    return Err(ErrorCode::UnreleasedInstanceId);
+                }
+                self.replace_member(instance, id, change, cx);
+                Ok(())
+            }
+            Some((owner, _)) if owner != *id => Err(ErrorCode::FencedInstanceId),
+            Some((_, member)) => check_epoch(&member.current, heartbeat),
+        }
+    }
+
+    /// Gives all that a static member had to its new incarnation (GroupMetadataManager.replaceMember).
+    pub(super) fn replace_member(&mut self, instance: &str, new: &Rc<str>, change: &mut Change, cx: &mut Context) {
+        let Some((old, member)) = self.static_member(instance) else { return };
+        let (old, metadata) = (old.clone(), member.metadata.clone());
+        cx.fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
+        let current = CurrentAssignment { epoch: 0, previous_epoch: 0, ..member.current.clone() };
+        let target = self.target_of(&old).to_vec();
+        let tombstones = ConsumerGroup::member_tombstones(&old).into_iter();
+        let records = tombstones.chain([
+            ConsumerGroupRecord::Member(new.clone(), Some(metadata)),
+            ConsumerGroupRecord::Target(new.clone(), Some(target)),
+            ConsumerGroupRecord::Current(new.clone(), Some(current)),
+        ]);
+        for record in records {
+            self.change(record, change, cx);
+        }
+    }
+
+    /// Takes in what a member says of itself, assigns anew if that is due, and brings the member a step nearer to its target.
+    #[expect(clippy::too_many_arguments, reason = "both protocols share these steps")]
+    pub(super) fn update_member(
+        &mut self,
+        id: &Rc<str>,
+        metadata: MemberMetadata,
+        owned: Option<&[TopicPartition]>,
+        config: &ConsumerGroupConfig,
+        image: &MetadataImage,
+        change: &mut Change,
+        cx: &mut Context,
+    ) {
+        let known = self.members.get(id).map(|member| member.metadata.clone());
+        let subscription_changed = known.as_ref().map(|known| &known.topics) != Some(&metadata.topics);
+        if known.is_none() {
+            cx.fact(Fact::MemberJoined { group: self.id.clone(), member: metadata.client_id.clone() });
+        }
+        if known.as_deref() != Some(&metadata) {
+            self.change(ConsumerGroupRecord::Member(id.clone(), Some(Rc::new(metadata))), change, cx);
+        }
+        let topics = self.subscribed_topics(image);
+        if subscription_changed || topics != self.topics {
+            let epoch = self.epoch + 1;
+            self.change(ConsumerGroupRecord::Epoch(Some((epoch, topics))), change, cx);
+        }
+        self.assign_if_due(config, change, cx);
+        self.reconcile(id, owned, subscription_changed, change, cx);
+    }
+
+    /// Computes a new target assignment if the group has a new epoch, but not more often than the assignment interval allows (KIP-1263).
+    fn assign_if_due(&mut self, config: &ConsumerGroupConfig, change: &mut Change, cx: &mut Context) {
+        let interval = config.assignment_interval_ms;
+        let is_early = self.assigned_at_ms != 0 && interval != 0 && cx.now_ms() < self.assigned_at_ms + interval;
+        if self.target_epoch >= self.epoch || is_early {
+            return;
+        }
+        let preferred = self.preferred_assignor().and_then(|name| ServerAssignor::from_name(&name));
+        let Some(assignor) = preferred.or(cx.default_assignor()) else { return };
+        let (epoch, mut assignment) = (self.epoch, assignor.assign(&self.spec()));
+        let new_target = |id: &Rc<str>| {
+            let target = assignment.remove(id).unwrap_or_default();
+            (self.target.get(id) != Some(&target)).then(|| ConsumerGroupRecord::Target(id.clone(), Some(target)))
+        };
+        let records: Vec<_> = self.members.keys().filter_map(new_target).collect();
+        for record in records {
+            self.change(record, change, cx);
+        }
+        self.change(ConsumerGroupRecord::TargetEpoch(Some((epoch, cx.now_ms()))), change, cx);
+        cx.fact(Fact::TargetAssigned { group: self.id.clone(), epoch, assignor: assignor.name().into() });
+    }
+
+    fn reconcile(
+        &mut self,
+        id: &Rc<str>,
+        owned: Option<&[TopicPartition]>,
+        subscription_changed: bool,
+        change: &mut Change,
+        cx: &mut Context,
+    ) {
+        let Some(member) = self.members.get(id) else { return };
+        if !subscription_changed && member.is_reconciled_to(self.target_epoch) {
+            return;
+        }
+        let step = Reconciliation {
+            target_epoch: self.target_epoch,
+            target: self.target_of(id),
+            subscribes: &|topic| member.metadata.topics.contains(topic) && self.topics.contains_key(topic),
+            subscription_changed,
+            owned,
+            is_taken: &|partition| self.is_taken(partition),
+        };
+        let Ok(next) = step.step(&member.current) else { return };
+        if next == member.current {
+            return;
+        }
+        let must_revoke = next.state == MemberState::UnrevokedPartitions && member.metadata.classic.is_none();
+        let (handle, timeout, is_classic) = (member.handle, member.metadata.rebalance_timeout_ms, member.metadata.classic.is_some());
+        self.change(ConsumerGroupRecord::Current(id.clone(), Some(next)), change, cx);
+        if !is_classic {
+            let by = must_revoke.then(|| cx.now + i64::from(timeout.max(0)) * MILLISECOND);
+            self.set_rebalance_deadline(id, handle, by, cx);
+        }
+    }
+
+    pub(super) fn set_rebalance_deadline(&mut self, id: &str, handle: u32, by: Option<Micros>, cx: &mut Context) {
+        if let Some(member) = self.members.get_mut(id) {
+            member.rebalance_by = by;
+            if let Some(by) = by {
+                cx.wake(by, GroupTimer::Rebalance { group: self.handle, member: handle });
+            }
+        }
+    }
+
+    pub(super) fn restart_session(&mut self, id: &str, config: &ConsumerGroupConfig, cx: &mut Context) {
+        let group = self.handle;
+        if let Some(member) = self.members.get_mut(id) {
+            let classic = member.metadata.classic.as_ref().map(|classic| classic.session_timeout_ms);
+            let timeout = classic.unwrap_or(config.session_timeout_ms);
+            let timer = GroupTimer::Session { group, member: member.handle };
+            member.session.restart(cx.now + i64::from(timeout.max(0)) * MILLISECOND, timer, cx);
+        }
+    }
+
+    /// Handles a heartbeat with which a member leaves, for good or for a while (GroupMetadataManager.consumerGroupLeave).
+    pub(super) fn leave(&mut self, ticket: Ticket, heartbeat: &ConsumerGroupHeartbeat, cx: &mut Context) -> Option<ClassicGroup> {
+        let id = &heartbeat.member_id;
+        let found = match &heartbeat.instance_id {
+            None => self.members.get(id).map(|member| (id, member)),
+            Some(instance) => self.static_member(instance),
+        };
+        let error = match found {
+            None => ErrorCode::UnknownMemberId,
+            Some((owner, _)) if owner != id => ErrorCode::FencedInstanceId,
+            Some(_) => ErrorCode::None,
+        };
+        let (Some((_, member)), ErrorCode::None) = (found, error) else {
+            cx.answer(ticket, heartbeat_error(error));
+            return None;
+        };
+        let response = GroupResponse::ConsumerGroupHeartbeat { error, epoch: heartbeat.epoch, heartbeat_interval_ms: 0, assignment: None };
+        if heartbeat.epoch == LEAVING {
+            return self.remove_members(std::slice::from_ref(id), false, Some((ticket, response)), cx);
+        }
+        // Its partitions stay reserved until it is back or its session ends.
+        let assigned: Owned = member.current.assigned.keys().map(|partition| (partition.clone(), 0)).collect();
+        let previous_epoch = member.current.epoch;
+        let away = CurrentAssignment { epoch: AWAY, previous_epoch, state: member.current.state, assigned, revoking: Owned::new() };
+        cx.fact(Fact::MemberAway { group: self.id.clone(), member: member.metadata.client_id.clone() });
+        let mut change = self.begin_change();
+        self.change(ConsumerGroupRecord::Current(id.clone(), Some(away)), &mut change, cx);
+        self.end_change(change, Some((ticket, response)), cx);
+        None
+    }
+
+    /// Removes members. What they had is assigned anew at somebody's next heartbeat (GroupMetadataManager.consumerGroupFenceMembers).
+    /// If only classic members stay, returns the classic group as which they go on.
+    pub(super) fn remove_members(&mut self, ids: &[Rc<str>], expired: bool, answer: Answer, cx: &mut Context) -> Option<ClassicGroup> {
+        let mut change = self.begin_change();
+        for member in ids.iter().filter_map(|id| self.members.get(id)) {
+            cx.fact(Fact::MemberLeft { group: self.id.clone(), member: member.metadata.client_id.clone(), expired });
+        }
+        if self.is_classic_without(ids, cx) {
+            let group = self.downgrade(ids, &mut change, cx);
+            change.write(self.partition, &self.id, answer, cx);
+            return Some(group);
+        }
+        for record in ids.iter().flat_map(ConsumerGroup::member_tombstones) {
+            self.change(record, &mut change, cx);
+        }
+        let is_subscribed = |topic: &Rc<str>| self.members.values().any(|member| member.metadata.topics.contains(topic));
+        let topics = self.topics.iter().filter(|(topic, _)| is_subscribed(topic)).map(|(topic, count)| (topic.clone(), *count)).collect();
+        let epoch = self.epoch + 1;
+        self.change(ConsumerGroupRecord::Epoch(Some((epoch, topics))), &mut change, cx);
+        self.end_change(change, answer, cx);
+        None
+    }
+
+    /// A member's session, or its time to give up partitions, may be over.
+    pub(super) fn on_timer(&mut self, timer: GroupTimer, cx: &mut Context) -> Option<ClassicGroup> {
+        let (GroupTimer::Session { member: handle, .. } | GroupTimer::Rebalance { member: handle, .. }) = timer else { return None };
+        let (id, member) = self.members.iter_mut().find(|(_, member)| member.handle == handle)?;
+        let is_over = match timer {
+            GroupTimer::Session { .. } => member.session.is_over(timer, cx),
+            _ => member.rebalance_by.is_some_and(|by| by <= cx.now),
+        };
+        if !is_over {
+            return None;
+        }
+        let id = id.clone();
+        if matches!(timer, GroupTimer::Rebalance { .. }) {
+            cx.fact(Fact::RebalanceOverdue { group: self.id.clone(), member: member.metadata.client_id.clone() });
+        }
+        self.remove_members(&[id], true, None, cx)
+    }
+
+    /// Whether a commit is valid: of the present epoch or, since 4.3, of one in which the member had the partitions already
+    /// (ConsumerGroup.validateOffsetCommit).
+    pub(super) fn validate_commit(
+        &self,
+        epoch: i32,
+        member_id: &str,
+        transactional: bool,
+        partitions: &[&TopicPartition],
+        cx: &Context,
+    ) -> ErrorCode {
+        // Producers need not say for whom they commit.
+        let is_anonymous = transactional && member_id.is_empty();
+        if epoch < 0 && (is_anonymous || self.members.is_empty()) {
+            return ErrorCode::None;
+        }
+        let Some(member) = self.members.get(member_id) else { return ErrorCode::UnknownMemberId };
+        let current = &member.current;
+        let had = |partition: &&TopicPartition| {
+            let since = current.assigned.get(*partition).or(current.revoking.get(*partition));
+            since.is_some_and(|since| epoch >= *since)
+        };
+        let counts = cx.config.consumer.as_ref().is_some_and(|config| config.has_assignment_epochs);
+        if epoch == current.epoch || epoch < current.epoch && counts && partitions.iter().all(had) {
+            ErrorCode::None
+        } else {
+            member.stale_epoch()
+        }
+    }
+
+    /// Whether a member may ask for committed offsets; administrators may always.
+    pub(super) fn validate_offset_fetch(&self, member: Option<&(Rc<str>, i32)>) -> ErrorCode {
+        let Some((id, epoch)) = member else { return ErrorCode::None };
+        match self.members.get(id) {
+            None => ErrorCode::UnknownMemberId,
+            Some(member) if member.current.epoch != *epoch => member.stale_epoch(),
+            Some(_) => ErrorCode::None,
+        }
+    }
+
+    /// After a change of coordinators every session begins anew.
+    pub(super) fn restart_sessions(&mut self, cx: &mut Context) {
+        let Some(config) = cx.config.consumer.clone() else { return };
+        let ids: Vec<Rc<str>> = self.members.keys().cloned().collect();
+        for id in ids {
+            self.restart_session(&id, &config, cx);
+            if let Some(member) = self.members.get(&id)
+                && member.current.state == MemberState::UnrevokedPartitions
+            {
+                let (handle, timeout) = (member.handle, i64::from(member.metadata.rebalance_timeout_ms.max(0)));
+                self.set_rebalance_deadline(&id, handle, Some(cx.now + timeout * MILLISECOND), cx);
+            }
+        }
+    }
+}
+
+impl ConsumerMember {
+    fn stale_epoch(&self) -> ErrorCode {
+        if self.metadata.classic.is_some() { ErrorCode::IllegalGeneration } else { ErrorCode::StaleMemberEpoch }
+    }
+}
+
+/// Whether the heartbeat's epoch is the member's own, or the one before if the last response may have been lost.
+fn check_epoch(current: &CurrentAssignment, heartbeat: &ConsumerGroupHeartbeat) -> Result<(), ErrorCode> {
+    let is_subset = || heartbeat.owned.as_ref().is_some_and(|owned| owned.iter().all(|partition| current.assigned.contains_key(partition)));
+    let is_late = heartbeat.epoch < current.epoch && heartbeat.epoch == current.previous_epoch && is_subset();
+    if heartbeat.epoch == JOINING || heartbeat.epoch == current.epoch || is_late { Ok(()) } else { Err(ErrorCode::FencedMemberEpoch) }
+}
+
+/// The configuration with what is set for this group alone.
+pub(super) fn of_group(mut config: ConsumerGroupConfig, group: &Rc<str>, image: &MetadataImage) -> ConsumerGroupConfig {
+    let Some(own) = image.configs.get(&ConfigResource::Group(group.clone())) else { return config };
+    let number = |name: &str| own.get(name).and_then(|value| value.trim().parse::<i32>().ok());
+    config.session_timeout_ms = number("consumer.session.timeout.ms").unwrap_or(config.session_timeout_ms);
+    config.heartbeat_interval_ms = number("consumer.heartbeat.interval.ms").unwrap_or(config.heartbeat_interval_ms);
+    config.assignment_interval_ms = number("consumer.assignment.interval.ms").map_or(config.assignment_interval_ms, i64::from);
+    config
+}

@@ -1,0 +1,739 @@
+//! A broker's group coordinator: the groups in those partitions of `__consumer_offsets` that the broker leads (GroupCoordinatorService).
+//!
+//! It never touches a log. It requests each write as an [`Append`](super::effects::Append), and delays the responses that depend on it
+//! until the broker calls [`GroupCoordinator::append_done`] or [`GroupCoordinator::append_failed`].
+
+use super::classic_group::ClassicGroup;
+use super::config::GroupConfig;
+use super::consumer_group::{AWAY, ConsumerGroup};
+use super::consumer_heartbeat::{JOINING, heartbeat_error};
+use super::effects::{AppendId, CommitAnswer, Context, CoordinatorEffects, Pending, Purpose};
+use super::join::join_error;
+use super::kind::{Group, Kind};
+use super::migration;
+use super::state::{GroupDescription, GroupState};
+use super::sync::synced;
+use super::transactions::PendingOffsets;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::MetadataImage;
+use crate::protocol::group::{ConsumerGroupHeartbeat, GroupRequest, GroupResponse, OffsetAndMetadata};
+use crate::record::coordinator::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, Opaque};
+use crate::record::{Record, TopicPartition};
+use crate::timer::GroupTimer;
+use crate::sim::network::Ticket;
+use crate::sim::rng::Rng;
+use crate::sim::{MILLISECOND, Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Led {
+    Loading,
+    Active,
+}
+
+type Groups = SortedMap<Rc<str>, Group>;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct GroupCoordinator {
+    config: GroupConfig,
+    led: SortedMap<i32, Led>,
+    groups: Groups,
+    next_handle: u32,
+    pub(super) next_append: u64,
+    pub(super) pending: SortedMap<AppendId, Pending>,
+    transactions: PendingOffsets,
+    retention_at: Option<Micros>,
+}
+
+impl GroupCoordinator {
+    pub fn new(config: GroupConfig) -> Self {
+        GroupCoordinator {
+            config,
+            led: SortedMap::new(),
+            groups: SortedMap::new(),
+            next_handle: 0,
+            next_append: 0,
+            pending: SortedMap::new(),
+            transactions: PendingOffsets::default(),
+            retention_at: None,
+        }
+    }
+
+    /// The partition of `__consumer_offsets` that holds this group.
+    pub fn partition_for(&self, group: &str) -> i32 {
+        let partitions = u32::try_from(self.config.offsets_topic_num_partitions).unwrap_or(0);
+        super::partition_for(group, partitions) as i32
+    }
+
+    /// Whether this broker coordinates a group, or why it can't.
+    pub fn coordinates(&self, group: &str) -> Result<(), ErrorCode> {
+        match self.led.get(&self.partition_for(group)) {
+            None => Err(ErrorCode::NotCoordinator),
+            Some(Led::Loading) => Err(ErrorCode::CoordinatorLoadInProgress),
+            Some(Led::Active) => Ok(()),
+        }
+    }
+
+    /// The groups that this broker coordinates.
+    pub fn groups(&self) -> impl Iterator<Item = (&Rc<str>, &Group)> {
+        self.groups.iter()
+    }
+
+    pub fn group(&self, group: &str) -> Option<&Group> {
+        self.groups.get(group)
+    }
+
+    /// The group as DescribeGroups shows it, if this broker coordinates it.
+    pub fn describe(&self, group: &str) -> Option<GroupDescription> {
+        let default = self.config.consumer.as_ref().and_then(|config| config.assignors.first().copied());
+        self.group(group).map(|group| group.describe(default))
+    }
+
+    fn split<'a>(&'a mut self, now: Micros, out: &'a mut CoordinatorEffects) -> (&'a mut Groups, Context<'a>) {
+        let cx = Context {
+            now,
+            config: &self.config,
+            next_handle: &mut self.next_handle,
+            next_append: &mut self.next_append,
+            pending: &mut self.pending,
+            transactions: &mut self.transactions,
+            out,
+        };
+        (&mut self.groups, cx)
+    }
+
+    /// The broker now leads `partition` and reads it. Requests get COORDINATOR_LOAD_IN_PROGRESS until [`GroupCoordinator::load`].
+    pub fn begin_load(&mut self, partition: i32) {
+        self.led.insert(partition, Led::Loading);
+    }
+
+    /// Loads the groups of a partition from the records in its log. Every member's session starts anew.
+    pub fn load<'r>(&mut self, now: Micros, partition: i32, records: impl Iterator<Item = &'r Record>, out: &mut CoordinatorEffects) {
+        self.groups.retain(|_, group| group.partition != partition);
+        self.transactions.unload(partition);
+        self.led.insert(partition, Led::Active);
+        if self.retention_at.is_none() {
+            self.schedule_retention(now, out);
+        }
+        let (groups, mut cx) = self.split(now, out);
+        for record in records {
+            match record.coordinator.as_deref() {
+                Some(CoordinatorRecord::Offset { group, partition: of, committed }) => {
+                    apply_offset(groups, group, partition, of, committed.clone(), &mut cx);
+                }
+                Some(CoordinatorRecord::Group { group, metadata: Some(metadata) }) => {
+                    if let Kind::Classic(group) = &mut open(groups, group, partition, &mut cx).kind {
+                        group.restore(metadata, record.timestamp_ms, &mut cx);
+                    }
+                }
+                Some(CoordinatorRecord::Group { group, metadata: None }) => forget(groups, group),
+                Some(CoordinatorRecord::ConsumerGroup { group, record: ConsumerGroupRecord::Epoch(None) }) => forget(groups, group),
+                Some(CoordinatorRecord::ConsumerGroup { group, record }) => {
+                    open(groups, group, partition, &mut cx).replay(record, &mut cx);
+                }
+                Some(CoordinatorRecord::PendingOffset { group, partition: of, committed, producer }) => {
+                    open(groups, group, partition, &mut cx);
+                    cx.transactions.add(partition, producer.id, group, of, committed.clone());
+                }
+                Some(CoordinatorRecord::EndMarker { producer_id, commit, .. }) => {
+                    end_transaction(groups, partition, *producer_id, *commit, &mut cx);
+                }
+                Some(CoordinatorRecord::Transaction { .. }) | None => {}
+                // Share groups are kept by themselves.
+                Some(CoordinatorRecord::ShareGroup { .. } | CoordinatorRecord::ShareState { .. }) => {}
+            }
+        }
+        for (_, group) in groups.iter_mut().filter(|(_, group)| group.partition == partition) {
+            let group = match &mut group.kind {
+                Kind::Classic(group) => group,
+                Kind::Consumer(group) => {
+                    group.restart_sessions(&mut cx);
+                    continue;
+                }
+            };
+            let ids: Vec<Rc<str>> = group.members.keys().cloned().collect();
+            for id in &ids {
+                group.restart_session(id, &mut cx);
+            }
+            if ids.len() > usize::try_from(cx.config.max_size).unwrap_or(0) {
+                group.prepare_or_complete(&mut cx);
+            }
+        }
+    }
+
+    /// The broker no longer leads `partition`: waiting requests get NOT_COORDINATOR, and the groups are forgotten.
+    pub fn resign(&mut self, partition: i32, out: &mut CoordinatorEffects) {
+        self.led.remove(&partition);
+        self.transactions.unload(partition);
+        let error = ErrorCode::NotCoordinator;
+        let mut kept = SortedMap::new();
+        for (id, pending) in std::mem::take(&mut self.pending) {
+            if pending.partition == partition {
+                answer_failed(&pending.purpose, error, out);
+            } else {
+                kept.insert(id, pending);
+            }
+        }
+        self.pending = kept;
+        for (_, group) in self.groups.iter_mut().filter(|(_, group)| group.partition == partition) {
+            let Kind::Classic(group) = &mut group.kind else { continue };
+            for (id, member) in &mut group.members {
+                if let Some(ticket) = member.awaiting_join.take() {
+                    out.answers.push((ticket, join_error(error, id)));
+                }
+                if let Some(ticket) = member.awaiting_sync.take() {
+                    out.answers.push((ticket, synced(error, Opaque::default())));
+                }
+            }
+        }
+        self.groups.retain(|_, group| group.partition != partition);
+    }
+
+    /// Handles every request except FindCoordinator, which brokers answer from their metadata.
+    pub fn on_request(
+        &mut self,
+        now: Micros,
+        ticket: Ticket,
+        request: &GroupRequest,
+        image: &MetadataImage,
+        rng: &mut Rng,
+        out: &mut CoordinatorEffects,
+    ) {
+        let Some(id) = request.group() else {
+            return out.answers.push((ticket, refusal(request, ErrorCode::InvalidRequest)));
+        };
+        let partition = self.partition_for(id);
+        let error = match self.coordinates(id) {
+            Ok(()) => self.validate(id, request),
+            Err(error) => error,
+        };
+        if !error.is_none() {
+            return out.answers.push((ticket, refusal(request, error)));
+        }
+        let (groups, mut cx) = self.split(now, out);
+        let cx = &mut cx;
+        match request {
+            GroupRequest::FindCoordinator { .. } => {}
+            GroupRequest::ConsumerGroupHeartbeat(heartbeat) => {
+                let group = match groups.get_mut(id) {
+                    Some(group) => group,
+                    None if heartbeat.epoch == 0 => open(groups, id, partition, cx),
+                    None => return cx.answer(ticket, refusal(request, ErrorCode::GroupIdNotFound)),
+                };
+                group.on_consumer_heartbeat(ticket, heartbeat, image, cx);
+            }
+            GroupRequest::JoinGroup(join) => {
+                let is_new = !groups.contains_key(id);
+                if is_new && !join.member_id.is_empty() {
+                    return cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &join.member_id));
+                }
+                let group = open(groups, id, partition, cx);
+                group.forget_empty_consumer_group(cx);
+                match &mut group.kind {
+                    Kind::Consumer(group) => group.join(ticket, join, image, rng, cx),
+                    Kind::Classic(group) => {
+                        group.join(ticket, join, rng, cx);
+                        if is_new {
+                            let metadata = ClassicGroup::new(id, 0, partition).to_metadata(|_, _| Opaque::default());
+                            group.store(metadata, Purpose::NewGroup, cx);
+                        }
+                    }
+                }
+            }
+            GroupRequest::SyncGroup { .. } => match groups.get_mut(id).map(|group| &mut group.kind) {
+                Some(Kind::Consumer(group)) => {
+                    let response = match group.sync(request, cx) {
+                        Ok(assignment) => synced(ErrorCode::None, assignment),
+                        Err(error) => synced(error, Opaque::default()),
+                    };
+                    cx.answer(ticket, response);
+                }
+                Some(Kind::Classic(group)) => group.sync(ticket, request, cx),
+                None => cx.answer(ticket, refusal(request, ErrorCode::UnknownMemberId)),
+            },
+            GroupRequest::Heartbeat { generation, member_id, instance_id, .. } => {
+                let error = match groups.get_mut(id).map(|group| &mut group.kind) {
+                    Some(Kind::Consumer(group)) => group.classic_heartbeat(*generation, member_id, instance_id.as_deref(), cx),
+                    Some(Kind::Classic(group)) => group.heartbeat(*generation, member_id, instance_id.as_deref(), cx),
+                    None => ErrorCode::UnknownMemberId,
+                };
+                cx.answer(ticket, GroupResponse::Heartbeat { error });
+            }
+            GroupRequest::LeaveGroup { members, .. } => match groups.get_mut(id) {
+                Some(group) => group.leave(ticket, members, cx),
+                None => cx.answer(ticket, refusal(request, ErrorCode::UnknownMemberId)),
+            },
+            GroupRequest::OffsetCommit { .. } | GroupRequest::TxnOffsetCommit { .. } => {
+                commit(groups, ticket, id, partition, request, image, cx)
+            }
+            GroupRequest::OffsetFetch { member, require_stable, partitions, .. } => {
+                let group = groups.get(id);
+                let error = group.and_then(Group::consumer).map_or(ErrorCode::None, |group| group.validate_offset_fetch(member.as_ref()));
+                if !error.is_none() {
+                    return cx.answer(ticket, refusal(request, error));
+                }
+                let known = group.map(|group| &group.offsets);
+                let committed = |partition: &TopicPartition| {
+                    // Consumers wait for offsets that an open transaction may still change (KIP-447).
+                    let is_unstable = *require_stable && cx.transactions.concern(id, Some(partition));
+                    let committed = known.and_then(|offsets| offsets.get(partition)).cloned();
+                    (partition.clone(), if is_unstable { Err(ErrorCode::UnstableOffsetCommit) } else { Ok(committed) })
+                };
+                let offsets = match partitions {
+                    Some(partitions) => partitions.iter().map(committed).collect(),
+                    None => known.into_iter().flat_map(|offsets| offsets.keys()).map(committed).collect(),
+                };
+                cx.answer(ticket, GroupResponse::OffsetFetch { error: ErrorCode::None, offsets });
+            }
+            GroupRequest::OffsetDelete { partitions, .. } => delete_offsets(groups, ticket, id, partitions, cx),
+            GroupRequest::DeleteGroup { .. } => match groups.get(id).map(Group::state) {
+                None => cx.answer(ticket, refusal(request, ErrorCode::GroupIdNotFound)),
+                Some(GroupState::Empty) => delete_group(groups, ticket, id, cx),
+                Some(_) => cx.answer(ticket, refusal(request, ErrorCode::NonEmptyGroup)),
+            },
+        }
+    }
+
+    fn validate(&self, group: &str, request: &GroupRequest) -> ErrorCode {
+        match request {
+            // Consumers that only commit need no group id.
+            GroupRequest::OffsetCommit { .. } | GroupRequest::OffsetFetch { .. } => ErrorCode::None,
+            GroupRequest::ConsumerGroupHeartbeat(heartbeat) => match &self.config.consumer {
+                None => ErrorCode::UnsupportedVersion,
+                Some(_) if !is_complete(heartbeat) => ErrorCode::InvalidRequest,
+                Some(config) => {
+                    let is_known = |name: &Rc<str>| config.assignors.iter().any(|assignor| assignor.name() == &**name);
+                    if heartbeat.assignor.as_ref().is_none_or(is_known) { ErrorCode::None } else { ErrorCode::UnsupportedAssignor }
+                }
+            },
+            _ if group.is_empty() => ErrorCode::InvalidGroupId,
+            GroupRequest::JoinGroup(join)
+                if !(self.config.min_session_timeout_ms..=self.config.max_session_timeout_ms).contains(&join.session_timeout_ms) =>
+            {
+                ErrorCode::InvalidSessionTimeout
+            }
+            _ => ErrorCode::None,
+        }
+    }
+
+    /// A write is below the high watermark, so it takes effect and the waiting requests are answered.
+    pub fn append_done(&mut self, now: Micros, id: AppendId, out: &mut CoordinatorEffects) {
+        let Some(Pending { partition, group: name, purpose }) = self.pending.remove(&id) else { return };
+        let (groups, mut cx) = self.split(now, out);
+        match purpose {
+            Purpose::NewGroup | Purpose::Emptied | Purpose::Deleted(None) => {}
+            Purpose::Deleted(Some((ticket, _))) => cx.answer(ticket, GroupResponse::DeleteGroup { error: ErrorCode::None }),
+            Purpose::DeletedOffsets { ticket, response, offsets } => {
+                for of in &offsets {
+                    apply_offset(groups, &name, partition, of, None, &mut cx);
+                }
+                cx.answer(ticket, response);
+            }
+            Purpose::ConsumerGroup { answer, .. } => {
+                if let Some((ticket, response)) = answer {
+                    cx.answer(ticket, response);
+                }
+            }
+            Purpose::Assignment { generation, by_member } => {
+                if let Some(Kind::Classic(group)) = groups.get_mut(&name).map(|group| &mut group.kind) {
+                    group.assigned(generation, &by_member, &mut cx);
+                }
+            }
+            Purpose::StaticRejoin { ticket, old, new, can_skip, .. } => match groups.get_mut(&name).map(|group| &mut group.kind) {
+                Some(Kind::Classic(group)) => group.static_rejoined(ticket, &old, &new, can_skip, &mut cx),
+                _ => cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, &new)),
+            },
+            Purpose::PendingOffsets { answer, producer, offsets } => {
+                open(groups, &name, partition, &mut cx);
+                for (of, committed) in &offsets {
+                    cx.transactions.add(partition, producer.id, &name, of, committed.clone());
+                }
+                cx.answer(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
+            }
+            Purpose::EndTransaction { producer_id, commit } => {
+                for (group, offsets) in end_transaction(groups, partition, producer_id, commit, &mut cx) {
+                    cx.fact(Fact::OffsetsCommitted { group, offsets });
+                }
+            }
+            Purpose::Offsets { answer, offsets } => {
+                for (of, committed) in &offsets {
+                    apply_offset(groups, &name, partition, of, committed.clone(), &mut cx);
+                }
+                let committed: Vec<_> = offsets.iter().filter_map(|(of, c)| Some((of.clone(), c.as_ref()?.offset))).collect();
+                if !committed.is_empty() {
+                    cx.fact(Fact::OffsetsCommitted { group: name, offsets: committed });
+                }
+                if let Some(answer) = answer {
+                    cx.answer(answer.ticket, answer.response(offsets.into_iter().map(|(of, _)| of), ErrorCode::None));
+                }
+            }
+        }
+    }
+
+    /// A write failed, or didn't get below the high watermark in time (REQUEST_TIMED_OUT). In the latter case the log still holds it, so
+    /// `append_done` may follow and make its offsets visible.
+    pub fn append_failed(&mut self, now: Micros, id: AppendId, error: ErrorCode, out: &mut CoordinatorEffects) {
+        let Some(pending) = self.pending.remove(&id) else { return };
+        let answer = coordinator_error(error);
+        answer_failed(&pending.purpose, answer, out);
+        let timed_out = error == ErrorCode::RequestTimedOut;
+        let Pending { partition, group: name, purpose } = pending;
+        if timed_out && let Purpose::Offsets { offsets, .. } = purpose {
+            let purpose = Purpose::Offsets { answer: None, offsets };
+            self.pending.insert(id, Pending { partition, group: name, purpose });
+            return;
+        }
+        let (groups, mut cx) = self.split(now, out);
+        if let Purpose::Deleted(Some((_, former))) = purpose {
+            groups.entry(name).or_insert(*former);
+            return;
+        }
+        let Some(group) = groups.get_mut(&name) else { return };
+        match (purpose, &mut group.kind) {
+            (Purpose::ConsumerGroup { former: Some(former), .. }, kind) if !timed_out => *kind = *former,
+            (Purpose::Assignment { generation, .. }, Kind::Classic(group)) => group.assignment_failed(generation, answer, &mut cx),
+            (Purpose::StaticRejoin { instance, old, new, former, .. }, Kind::Classic(group)) => {
+                group.static_rejoin_failed(&instance, &old, &new, &former, &mut cx);
+            }
+            (Purpose::NewGroup, Kind::Classic(classic)) if !timed_out && classic.members.is_empty() && group.offsets.is_empty() => {
+                groups.remove(&name);
+            }
+            _ => {}
+        }
+    }
+
+    pub fn on_timer(&mut self, now: Micros, timer: GroupTimer, out: &mut CoordinatorEffects) {
+        if timer == GroupTimer::OffsetRetention {
+            if self.retention_at.is_some_and(|at| at <= now) {
+                self.expire_offsets(now, out);
+                self.schedule_retention(now, out);
+            }
+            return;
+        }
+        let (groups, mut cx) = self.split(now, out);
+        let handle = migration::group_of(timer);
+        let Some((_, group)) = groups.iter_mut().find(|(_, group)| Some(group.handle) == handle) else { return };
+        group.on_timer(timer, &mut cx);
+    }
+
+    /// Removes the offsets that were committed for a deleted topic (OffsetMetadataManager.onPartitionsDeleted).
+    pub fn on_topic_deleted(&mut self, now: Micros, topic: &str, out: &mut CoordinatorEffects) {
+        let (groups, mut cx) = self.split(now, out);
+        for (name, group) in groups.iter() {
+            let gone: Vec<_> = group.offsets.keys().filter(|of| *of.topic == *topic).map(|of| (of.clone(), None)).collect();
+            append_offsets(name, group.partition, gone, None, &mut cx);
+        }
+    }
+
+    fn schedule_retention(&mut self, now: Micros, out: &mut CoordinatorEffects) {
+        let at = now.saturating_add(self.config.offsets_retention_check_interval_ms.max(1).saturating_mul(MILLISECOND));
+        self.retention_at = Some(at);
+        out.wakes.push((at, GroupTimer::OffsetRetention));
+    }
+
+    /// Removes offsets that nobody has used for `offsets.retention.minutes`, and then groups that have neither members nor offsets
+    /// (OffsetMetadataManager.cleanupExpiredOffsets).
+    fn expire_offsets(&mut self, now: Micros, out: &mut CoordinatorEffects) {
+        let (groups, mut cx) = self.split(now, out);
+        let (now_ms, retention_ms) = (cx.now_ms(), cx.config.offsets_retention_minutes.max(0).saturating_mul(60_000));
+        let mut deleted = Vec::new();
+        for (name, group) in groups.iter() {
+            let is_over = |of: &TopicPartition, committed| {
+                group.has_expired(of, committed, now_ms, retention_ms) && !cx.transactions.concern(name, Some(of))
+            };
+            let expired: Vec<_> = group.offsets.iter().filter(|(of, c)| is_over(of, c)).map(|(of, _)| of.clone()).collect();
+            let all = expired.len() == group.offsets.len();
+            if all && group.state() == GroupState::Empty && !cx.transactions.concern(name, None) {
+                deleted.push(name.clone());
+            }
+            append_offsets(name, group.partition, expired.into_iter().map(|of| (of, None)).collect(), None, &mut cx);
+        }
+        for name in deleted {
+            if let Some(group) = groups.remove(&name) {
+                delete(&name, Vec::new(), &group, None, &mut cx);
+            }
+        }
+    }
+}
+
+impl ClassicGroup {
+    /// Whether an OffsetCommit is valid (ClassicGroup.validateOffsetCommit).
+    fn validate_commit(
+        &mut self,
+        generation: i32,
+        member_id: &str,
+        instance_id: Option<&str>,
+        transactional: bool,
+        cx: &mut Context,
+    ) -> ErrorCode {
+        if self.state == GroupState::Dead {
+            return ErrorCode::CoordinatorNotAvailable;
+        }
+        if generation < 0 && self.state == GroupState::Empty {
+            return ErrorCode::None;
+        }
+        if generation < 0 && member_id.is_empty() && instance_id.is_none() {
+            return if transactional { ErrorCode::None } else { ErrorCode::UnknownMemberId };
+        }
+        let error = self.validate_member(member_id, instance_id);
+        if !error.is_none() {
+            return error;
+        }
+        if generation != self.generation {
+            return ErrorCode::IllegalGeneration;
+        }
+        if transactional {
+            return ErrorCode::None;
+        }
+        if self.state == GroupState::CompletingRebalance {
+            return ErrorCode::RebalanceInProgress;
+        }
+        self.restart_session(member_id, cx);
+        ErrorCode::None
+    }
+}
+
+fn open<'a>(groups: &'a mut Groups, id: &Rc<str>, partition: i32, cx: &mut Context) -> &'a mut Group {
+    groups.entry(id.clone()).or_insert_with(|| Group::new(id, cx.handle(), partition))
+}
+
+/// A group was deleted, or goes on with the other protocol. Its committed offsets are records of their own.
+fn forget(groups: &mut Groups, id: &Rc<str>) {
+    let Some(group) = groups.get_mut(id) else { return };
+    if group.offsets.is_empty() {
+        groups.remove(id);
+    } else {
+        group.kind = Kind::Classic(ClassicGroup::new(id, group.handle, group.partition));
+    }
+}
+
+fn apply_offset(
+    groups: &mut Groups,
+    group: &Rc<str>,
+    partition: i32,
+    of: &TopicPartition,
+    committed: Option<CommittedOffset>,
+    cx: &mut Context,
+) {
+    cx.transactions.note_commit(group, of, committed.is_none());
+    match committed {
+        Some(committed) => {
+            open(groups, group, partition, cx).offsets.insert(of.clone(), committed);
+        }
+        None => {
+            if let Some(group) = groups.get_mut(group) {
+                group.offsets.remove(of);
+            }
+        }
+    }
+}
+
+/// Handles OffsetCommit and TxnOffsetCommit.
+fn commit(
+    groups: &mut Groups,
+    ticket: Ticket,
+    id: &Rc<str>,
+    partition: i32,
+    request: &GroupRequest,
+    image: &MetadataImage,
+    cx: &mut Context,
+) {
+    let (generation, member_id, instance_id, offsets, producer, retention_ms) = match request {
+        GroupRequest::OffsetCommit { generation, member_id, instance_id, offsets, retention_ms, .. } => {
+            (*generation, member_id, instance_id, offsets, None, *retention_ms)
+        }
+        GroupRequest::TxnOffsetCommit { generation, member_id, instance_id, offsets, producer, .. } => {
+            (*generation, member_id, instance_id, offsets, Some(*producer), None)
+        }
+        _ => return,
+    };
+    let is_known = |of: &TopicPartition| image.partition(of).is_some();
+    let error = match groups.get_mut(id).map(|group| &mut group.kind) {
+        Some(Kind::Consumer(group)) => {
+            let partitions: Vec<_> = offsets.iter().map(|(of, _)| of).filter(|of| is_known(of)).collect();
+            group.validate_commit(generation, member_id, producer.is_some(), &partitions, cx)
+        }
+        Some(Kind::Classic(group)) => group.validate_commit(generation, member_id, instance_id.as_deref(), producer.is_some(), cx),
+        // From a consumer without a group, or an administrator.
+        None if generation < 0 => ErrorCode::None,
+        None => ErrorCode::IllegalGeneration,
+    };
+    let (timestamp_ms, max_metadata) = (cx.now_ms(), cx.config.offset_metadata_max_bytes);
+    let (mut refused, mut committed) = (Vec::new(), Vec::with_capacity(offsets.len()));
+    for (of, OffsetAndMetadata { offset, leader_epoch, metadata }) in offsets {
+        if !is_known(of) {
+            // `KafkaApis.handleOffsetCommitRequest`
+            refused.push((of.clone(), ErrorCode::UnknownTopicOrPartition));
+        } else if !error.is_none() {
+            refused.push((of.clone(), error));
+        } else if metadata.as_ref().is_some_and(|metadata| metadata.len() > max_metadata) {
+            refused.push((of.clone(), ErrorCode::OffsetMetadataTooLarge));
+        } else {
+            let (metadata, expires_at_ms) = (metadata.clone(), retention_ms.map(|retention_ms| timestamp_ms.saturating_add(retention_ms)));
+            let offset = CommittedOffset { offset: *offset, leader_epoch: *leader_epoch, metadata, timestamp_ms, expires_at_ms };
+            committed.push((of.clone(), offset));
+        }
+    }
+    let answer = CommitAnswer { ticket, refused };
+    if committed.is_empty() {
+        return cx.answer(ticket, answer.response(std::iter::empty(), ErrorCode::None));
+    }
+    let Some(producer) = producer else {
+        return append_offsets(
+            id,
+            partition,
+            committed.into_iter().map(|(of, committed)| (of, Some(committed))).collect(),
+            Some(answer),
+            cx,
+        );
+    };
+    let record = |(of, committed): &(TopicPartition, CommittedOffset)| CoordinatorRecord::PendingOffset {
+        group: id.clone(),
+        partition: of.clone(),
+        committed: committed.clone(),
+        producer,
+    };
+    let records = committed.iter().map(record).collect();
+    cx.append(partition, id, records, Purpose::PendingOffsets { answer, producer, offsets: committed });
+}
+
+/// Handles OffsetDelete, which leaves the offsets of topics that members read (OffsetMetadataManager.deleteOffsets).
+fn delete_offsets(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, partitions: &[TopicPartition], cx: &mut Context) {
+    let refuse = |error, cx: &mut Context| cx.answer(ticket, GroupResponse::OffsetDelete { error, partitions: Vec::new() });
+    let Some(group) = groups.get(id) else { return refuse(ErrorCode::GroupIdNotFound, cx) };
+    if group.classic().is_some_and(|classic| classic.state != GroupState::Empty && !classic.is_consumer_group()) {
+        return refuse(ErrorCode::NonEmptyGroup, cx);
+    }
+    let result = |of: &TopicPartition| {
+        let error = if group.reads(&of.topic) { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None };
+        (of.clone(), error)
+    };
+    let results: Vec<_> = partitions.iter().map(result).collect();
+    let is_there = |of: &TopicPartition| group.offsets.contains_key(of) || cx.transactions.concern(id, Some(of));
+    let offsets: Vec<_> = results.iter().filter(|(of, error)| error.is_none() && is_there(of)).map(|(of, _)| of.clone()).collect();
+    let response = GroupResponse::OffsetDelete { error: ErrorCode::None, partitions: results };
+    if offsets.is_empty() {
+        return cx.answer(ticket, response);
+    }
+    let records = offsets.iter().map(|of| tombstone(id, of)).collect();
+    cx.append(group.partition, id, records, Purpose::DeletedOffsets { ticket, response, offsets });
+}
+
+fn tombstone(group: &Rc<str>, of: &TopicPartition) -> CoordinatorRecord {
+    CoordinatorRecord::Offset { group: group.clone(), partition: of.clone(), committed: None }
+}
+
+/// Handles DeleteGroups for a group without members.
+fn delete_group(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, cx: &mut Context) {
+    let Some(group) = groups.remove(id) else { return };
+    let mut offsets = cx.transactions.forget(id);
+    offsets.extend(group.offsets.keys().cloned());
+    let records = offsets.iter().map(|of| tombstone(id, of)).collect();
+    delete(id, records, &group, Some((ticket, Box::new(group.clone()))), cx);
+}
+
+/// Writes that a group is gone, after the tombstones of its offsets. Whoever has asked for that gets an answer.
+fn delete(name: &Rc<str>, mut records: Vec<CoordinatorRecord>, group: &Group, asked: Option<(Ticket, Box<Group>)>, cx: &mut Context) {
+    records.extend(group.consumer().map(ConsumerGroup::tombstones).unwrap_or_default());
+    records.push(CoordinatorRecord::Group { group: name.clone(), metadata: None });
+    cx.append(group.partition, name, records, Purpose::Deleted(asked));
+}
+
+type OffsetsByGroup = SortedMap<Rc<str>, Vec<(TopicPartition, i64)>>;
+
+/// A transaction has ended: the offsets it committed take effect, or are forgotten. Returns those that take effect.
+fn end_transaction(groups: &mut Groups, partition: i32, producer_id: i64, commit: bool, cx: &mut Context) -> OffsetsByGroup {
+    let mut by_group = OffsetsByGroup::new();
+    for pending in cx.transactions.end(partition, producer_id) {
+        if commit {
+            by_group.entry(pending.group.clone()).or_default().push((pending.partition.clone(), pending.committed.offset));
+            open(groups, &pending.group, partition, cx).offsets.insert(pending.partition, pending.committed);
+        }
+    }
+    by_group
+}
+
+fn append_offsets(
+    group: &Rc<str>,
+    partition: i32,
+    offsets: Vec<(TopicPartition, Option<CommittedOffset>)>,
+    answer: Option<CommitAnswer>,
+    cx: &mut Context,
+) {
+    if offsets.is_empty() {
+        return;
+    }
+    let record = |(of, committed): &(TopicPartition, Option<CommittedOffset>)| CoordinatorRecord::Offset {
+        group: group.clone(),
+        partition: of.clone(),
+        committed: committed.clone(),
+    };
+    let records = offsets.iter().map(record).collect();
+    cx.append(partition, group, records, Purpose::Offsets { answer, offsets });
+}
+
+fn answer_failed(purpose: &Purpose, error: ErrorCode, out: &mut CoordinatorEffects) {
+    match purpose {
+        // Without a member id, the member repeats its request.
+        Purpose::StaticRejoin { ticket, .. } => out.answers.push((*ticket, join_error(error, &"".into()))),
+        Purpose::Offsets { answer: Some(answer), offsets } => {
+            out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
+        }
+        Purpose::PendingOffsets { answer, offsets, .. } => {
+            out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
+        }
+        Purpose::ConsumerGroup { answer: Some((ticket, response)), .. } | Purpose::DeletedOffsets { ticket, response, .. } => {
+            out.answers.push((*ticket, response.with_error(error)));
+        }
+        Purpose::Deleted(Some((ticket, _))) => out.answers.push((*ticket, GroupResponse::DeleteGroup { error })),
+        _ => {}
+    }
+}
+
+/// The error that clients see after a failed write (CoordinatorOperationExceptionHelper).
+fn coordinator_error(error: ErrorCode) -> ErrorCode {
+    match error {
+        ErrorCode::UnknownTopicOrPartition
+        | ErrorCode::NotEnoughReplicas
+        | ErrorCode::NotEnoughReplicasAfterAppend
+        | ErrorCode::RequestTimedOut => ErrorCode::CoordinatorNotAvailable,
+        ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
+        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => ErrorCode::UnknownServerError,
+        other => other,
+    }
+}
+
+/// Whether a heartbeat has what its member epoch needs (GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid).
+fn is_complete(heartbeat: &ConsumerGroupHeartbeat) -> bool {
+    let is_named = !heartbeat.group.is_empty() && !heartbeat.member_id.is_empty() && heartbeat.instance_id.as_deref() != Some("");
+    is_named
+        && match heartbeat.epoch {
+            JOINING => {
+                heartbeat.rebalance_timeout_ms.is_some()
+                    && heartbeat.topics.is_some()
+                    && heartbeat.owned.as_ref().is_some_and(|owned| owned.is_empty())
+            }
+            AWAY => heartbeat.instance_id.is_some(),
+            epoch => epoch > AWAY,
+        }
+}
+
+/// The response that contains only this error.
+pub fn refusal(request: &GroupRequest, error: ErrorCode) -> GroupResponse {
+    match request {
+        GroupRequest::FindCoordinator { .. } => GroupResponse::FindCoordinator { error, broker: -1 },
+        GroupRequest::JoinGroup(join) => join_error(error, &join.member_id),
+        GroupRequest::SyncGroup { .. } => synced(error, Opaque::default()),
+        GroupRequest::Heartbeat { .. } => GroupResponse::Heartbeat { error },
+        GroupRequest::ConsumerGroupHeartbeat(_) => heartbeat_error(error),
+        GroupRequest::LeaveGroup { .. } => GroupResponse::LeaveGroup { error, members: Vec::new() },
+        GroupRequest::OffsetCommit { offsets, .. } | GroupRequest::TxnOffsetCommit { offsets, .. } => {
+            GroupResponse::OffsetCommit(offsets.iter().map(|(partition, _)| (partition.clone(), error)).collect())
+        }
+        GroupRequest::OffsetFetch { .. } => GroupResponse::OffsetFetch { error, offsets: Vec::new() },
+        GroupRequest::OffsetDelete { .. } => GroupResponse::OffsetDelete { error, partitions: Vec::new() },
+        GroupRequest::DeleteGroup { .. } => GroupResponse::DeleteGroup { error },
+    }
+}

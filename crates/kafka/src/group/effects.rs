@@ -1,0 +1,184 @@
+//! What the coordinator's handlers return, and its writes in progress.
+
+use super::assignor::ServerAssignor;
+use super::classic_group::Member;
+use super::config::GroupConfig;
+use super::kind::{Group, Kind};
+use super::transactions::PendingOffsets;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::protocol::group::GroupResponse;
+use crate::record::coordinator::{
+    CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, Opaque, ProducerIdAndEpoch,
+};
+use crate::record::{Record, TopicPartition};
+use crate::timer::GroupTimer;
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// Identifies a write to `__consumer_offsets`; later writes have higher ids.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct AppendId(pub u64);
+
+/// A batch for a partition of `__consumer_offsets`, to be written with acks=all. The broker reports the outcome by `append_done`, once the
+/// high watermark has passed it, or `append_failed`.
+#[derive(Clone, Debug, Hash)]
+pub struct Append {
+    pub id: AppendId,
+    pub partition: i32,
+    pub records: Vec<Record>,
+}
+
+/// What a handler asks its broker to do.
+#[derive(Debug, Default)]
+pub struct CoordinatorEffects {
+    pub answers: Vec<(Ticket, GroupResponse)>,
+    pub appends: Vec<Append>,
+    pub wakes: Vec<(Micros, GroupTimer)>,
+    pub facts: Vec<Fact>,
+}
+
+/// The reason for a write.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) enum Purpose {
+    /// A new group.
+    NewGroup,
+    /// The last member left.
+    Emptied,
+    /// The leader's assignment for a generation.
+    Assignment { generation: i32, by_member: SortedMap<Rc<str>, Opaque> },
+    /// A static member rejoined under a new id; `former` is its previous state. As the leader it `can_skip` the assignment, or else doesn't
+    /// learn that it leads.
+    StaticRejoin { ticket: Ticket, instance: Rc<str>, old: Rc<str>, new: Rc<str>, former: Box<Member>, can_skip: bool },
+    /// A change of a group with the consumer protocol, with the response that waits for it and the group before the change.
+    ConsumerGroup { answer: Option<(Ticket, GroupResponse)>, former: Option<Box<Kind>> },
+    /// Committed offsets; `None` removes one.
+    Offsets { answer: Option<CommitAnswer>, offsets: Vec<(TopicPartition, Option<CommittedOffset>)> },
+    /// Offsets that a transaction commits.
+    PendingOffsets { answer: CommitAnswer, producer: ProducerIdAndEpoch, offsets: Vec<(TopicPartition, CommittedOffset)> },
+    /// The end of a producer's transaction.
+    EndTransaction { producer_id: i64, commit: bool },
+    /// A deleted group. If somebody asked for that, it is there again when the write fails.
+    Deleted(Option<(Ticket, Box<Group>)>),
+    /// Deleted offsets, with the response that waits for them.
+    DeletedOffsets { ticket: Ticket, response: GroupResponse, offsets: Vec<TopicPartition> },
+}
+
+/// Who waits for a commit of offsets.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct CommitAnswer {
+    pub(super) ticket: Ticket,
+    /// The partitions for which nothing is committed, and why.
+    pub(super) refused: Vec<(TopicPartition, ErrorCode)>,
+}
+
+impl CommitAnswer {
+    /// The response, once it is clear what became of the others.
+    pub(super) fn response(&self, others: impl Iterator<Item = TopicPartition>, error: ErrorCode) -> GroupResponse {
+        GroupResponse::OffsetCommit(self.refused.iter().cloned().chain(others.map(|partition| (partition, error))).collect())
+    }
+}
+
+/// A write in progress.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Pending {
+    pub(super) partition: i32,
+    pub(super) group: Rc<str>,
+    pub(super) purpose: Purpose,
+}
+
+/// What the handlers of a group need besides the group itself.
+pub(super) struct Context<'a> {
+    pub(super) now: Micros,
+    pub(super) config: &'a GroupConfig,
+    pub(super) next_handle: &'a mut u32,
+    pub(super) next_append: &'a mut u64,
+    pub(super) pending: &'a mut SortedMap<AppendId, Pending>,
+    pub(super) transactions: &'a mut PendingOffsets,
+    pub(super) out: &'a mut CoordinatorEffects,
+}
+
+impl Context<'_> {
+    pub(super) fn now_ms(&self) -> i64 {
+        self.now.div_euclid(MILLISECOND)
+    }
+
+    /// The assignor of groups whose members don't ask for one.
+    pub(super) fn default_assignor(&self) -> Option<ServerAssignor> {
+        self.config.consumer.as_ref()?.assignors.first().copied()
+    }
+
+    pub(super) fn handle(&mut self) -> u32 {
+        *self.next_handle += 1;
+        *self.next_handle
+    }
+
+    pub(super) fn answer(&mut self, ticket: Ticket, response: GroupResponse) {
+        self.out.answers.push((ticket, response));
+    }
+
+    pub(super) fn fact(&mut self, fact: Fact) {
+        self.out.facts.push(fact);
+    }
+
+    pub(super) fn wake(&mut self, at: Micros, timer: GroupTimer) {
+        self.out.wakes.push((at, timer));
+    }
+
+    pub(super) fn append(&mut self, partition: i32, group: &Rc<str>, records: Vec<CoordinatorRecord>, purpose: Purpose) {
+        *self.next_append += 1;
+        let id = AppendId(*self.next_append);
+        let timestamp_ms = self.now_ms();
+        let records = records.into_iter().map(|record| to_record(record, timestamp_ms)).collect();
+        self.pending.insert(id, Pending { partition, group: group.clone(), purpose });
+        self.out.appends.push(Append { id, partition, records });
+    }
+}
+
+/// The record as the log holds it: in typed form, and as a short text to look at.
+fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
+    let (key, value) = match &record {
+        CoordinatorRecord::Offset { group, partition, committed } => {
+            (format!("{group} {partition}"), committed.as_ref().map(|c| format!("offset={} epoch={}", c.offset, c.leader_epoch)))
+        }
+        CoordinatorRecord::PendingOffset { group, partition, committed, producer } => {
+            let value = format!("offset={} epoch={} producer={}", committed.offset, committed.leader_epoch, producer.id);
+            (format!("{group} {partition}"), Some(value))
+        }
+        CoordinatorRecord::Group { group, metadata } => (group.to_string(), metadata.as_ref().map(text_of)),
+        // The transaction coordinator writes these.
+        CoordinatorRecord::Transaction { .. } | CoordinatorRecord::EndMarker { .. } => (String::new(), None),
+        CoordinatorRecord::ConsumerGroup { group, record } => {
+            let (key, value) = text_of_part(record);
+            (format!("{group} {key}"), value)
+        }
+        // What share groups need is written elsewhere.
+        CoordinatorRecord::ShareGroup { .. } | CoordinatorRecord::ShareState { .. } => (String::new(), None),
+    };
+    Record { id: None, key: Some(key.into()), value: value.map(Into::into), timestamp_ms, coordinator: Some(Rc::new(record)) }
+}
+
+fn text_of_part(record: &ConsumerGroupRecord) -> (String, Option<String>) {
+    use ConsumerGroupRecord as R;
+    let list =
+        |partitions: &mut dyn Iterator<Item = &TopicPartition>| partitions.map(TopicPartition::to_string).collect::<Vec<_>>().join(",");
+    match record {
+        R::Epoch(value) => ("epoch".into(), value.as_ref().map(|(epoch, _)| epoch.to_string())),
+        R::Member(id, value) => {
+            (format!("member {id}"), value.as_ref().map(|m| format!("client={} topics={}", m.client_id, m.topics.join(","))))
+        }
+        R::TargetEpoch(value) => ("targetEpoch".into(), value.map(|(epoch, _)| epoch.to_string())),
+        R::Target(id, value) => (format!("target {id}"), value.as_ref().map(|target| list(&mut target.iter()))),
+        R::Current(id, value) => {
+            let text = |c: &CurrentAssignment| format!("epoch={} partitions={}", c.epoch, list(&mut c.assigned.keys()));
+            (format!("current {id}"), value.as_ref().map(text))
+        }
+    }
+}
+
+fn text_of(metadata: &GroupMetadata) -> String {
+    let protocol = metadata.protocol.as_deref().unwrap_or("");
+    format!("generation={} protocol={protocol} members={}", metadata.generation, metadata.members.len())
+}

@@ -1,0 +1,28 @@
+//! The group coordinator, with the classic protocol and the consumer protocol of KIP-848.
+
+pub mod assignor;
+mod classic_group;
+pub mod config;
+pub mod consumer_group;
+mod consumer_heartbeat;
+pub mod coordinator;
+pub mod effects;
+mod join;
+mod kind;
+mod migration;
+pub mod reconciliation;
+mod session;
+pub mod share;
+mod share_assignor;
+pub mod state;
+mod sync;
+mod transactions;
+
+use crate::java;
+pub use kind::Group;
+
+/// The partition of `__consumer_offsets` that holds this group, out of `partitions` (GroupCoordinatorService.partitionFor); 0 if there are
+/// none. Transactional ids map to `__transaction_state` the same way.
+pub fn partition_for(id: &str, partitions: u32) -> u32 {
+    java::abs(java::string_hash(id)).checked_rem(partitions).unwrap_or(0)
+}

@@ -1,0 +1,70 @@
+//! Brings a member of the consumer protocol to its target assignment, step by step (CurrentAssignmentBuilder).
+
+use crate::errors::ErrorCode;
+use crate::record::coordinator::{CurrentAssignment, MemberState, Owned};
+use crate::record::{Topic, TopicPartition};
+
+/// What the next step depends on, besides the member itself.
+pub struct Reconciliation<'a> {
+    pub target_epoch: i32,
+    pub target: &'a [TopicPartition],
+    pub subscribes: &'a dyn Fn(&Topic) -> bool,
+    /// Whether this heartbeat changed the member's subscription.
+    pub subscription_changed: bool,
+    /// The partitions that the member says it has; `None` if the heartbeat didn't say.
+    pub owned: Option<&'a [TopicPartition]>,
+    /// Whether some member has this partition or still has to give it up.
+    pub is_taken: &'a dyn Fn(&TopicPartition) -> bool,
+}
+
+impl Reconciliation<'_> {
+    /// The member's next state. Only a state that this version doesn't know gives an error.
+    pub fn step(&self, member: &CurrentAssignment) -> Result<CurrentAssignment, ErrorCode> {
+        Ok(match member.state {
+            MemberState::Stable if member.epoch != self.target_epoch => self.next(member, member.epoch),
+            MemberState::Stable => self.drop_unsubscribed(member),
+            MemberState::UnrevokedPartitions if self.still_owns(&member.revoking) => self.drop_unsubscribed(member),
+            MemberState::UnrevokedPartitions | MemberState::UnreleasedPartitions => self.next(member, member.epoch),
+            MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => return Err(ErrorCode::FencedMemberEpoch),
+            MemberState::Unknown => self.next(member, self.target_epoch),
+        })
+    }
+
+    fn still_owns(&self, revoking: &Owned) -> bool {
+        self.owned.is_none_or(|owned| owned.iter().any(|partition| revoking.contains_key(partition)))
+    }
+
+    /// Takes topics away that the member has just unsubscribed from, before there is a new target assignment (since 4.2).
+    fn drop_unsubscribed(&self, member: &CurrentAssignment) -> CurrentAssignment {
+        let (assigned, dropped): (Owned, Owned) =
+            member.assigned.iter().map(|(p, epoch)| (p.clone(), *epoch)).partition(|(partition, _)| (self.subscribes)(&partition.topic));
+        if !self.subscription_changed || dropped.is_empty() {
+            return member.clone();
+        }
+        let mut revoking = member.revoking.clone();
+        revoking.extend(dropped);
+        let next = CurrentAssignment { assigned, previous_epoch: member.epoch, ..member.clone() };
+        if self.still_owns(&revoking) { CurrentAssignment { state: MemberState::UnrevokedPartitions, revoking, ..next } } else { next }
+    }
+
+    fn next(&self, member: &CurrentAssignment, epoch: i32) -> CurrentAssignment {
+        let is_target = |partition: &TopicPartition| self.target.contains(partition) && (self.subscribes)(&partition.topic);
+        let (mut assigned, revoking): (Owned, Owned) =
+            member.assigned.iter().map(|(p, epoch)| (p.clone(), *epoch)).partition(|(partition, _)| is_target(partition));
+        if !revoking.is_empty() && self.still_owns(&revoking) {
+            // It stays in its epoch until it has given them up.
+            let state = MemberState::UnrevokedPartitions;
+            return CurrentAssignment { epoch, previous_epoch: member.epoch, state, assigned, revoking };
+        }
+        let mut unreleased = false;
+        for partition in self.target.iter().filter(|partition| is_target(partition) && !member.assigned.contains_key(*partition)) {
+            if (self.is_taken)(partition) && !member.revoking.contains_key(partition) {
+                unreleased = true;
+            } else {
+                assigned.insert(partition.clone(), self.target_epoch);
+            }
+        }
+        let state = if unreleased { MemberState::UnreleasedPartitions } else { MemberState::Stable };
+        CurrentAssignment { epoch: self.target_epoch, previous_epoch: member.epoch, state, assigned, revoking: Owned::new() }
+    }
+}

@@ -1,0 +1,365 @@
+//! Share groups in a group coordinator: members, their epochs and partitions (ShareGroup, GroupMetadataManager).
+//!
+//! It writes nothing itself: its broker writes a changed group to `__consumer_offsets`, and answers once that is committed.
+
+use super::share_assignor;
+use super::state::GroupState;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::metadata::MetadataImage;
+use crate::record::coordinator::CoordinatorRecord;
+use crate::record::share::{IdPartition, ShareGroupMetadata, ShareMember};
+use crate::record::{Record, Topic, TopicPartition};
+use crate::sim::{MILLISECOND, Micros, SECOND, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// After this time without an answer a partition's state is initialized again (`group.share.initialize.retry.interval.ms`).
+const INITIALIZE_RETRY: Micros = 30 * SECOND;
+
+/// The configuration of a share group, its own or the brokers'.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ShareGroupConfig {
+    /// `share.session.timeout.ms`.
+    pub session_timeout: Micros,
+    /// `share.heartbeat.interval.ms`.
+    pub heartbeat_interval: Micros,
+    /// `share.assignment.interval.ms`.
+    pub assignment_interval: Micros,
+    /// `group.share.max.size`.
+    pub max_size: usize,
+}
+
+/// A member's heartbeat.
+#[derive(Clone, Copy, Debug)]
+pub struct ShareHeartbeat<'a> {
+    pub group: &'a Rc<str>,
+    pub member_id: &'a Rc<str>,
+    pub client_id: &'a Rc<str>,
+    pub epoch: i32,
+    /// `None` if they are still the same.
+    pub topics: Option<&'a [Topic]>,
+}
+
+/// What follows from a heartbeat.
+#[derive(Clone, Debug, Default)]
+pub struct Beaten {
+    /// The member's epoch and partitions.
+    pub epoch: i32,
+    pub assignment: Vec<TopicPartition>,
+    /// Whether the group has changed and must be written.
+    pub changed: bool,
+    /// Partitions whose state a share coordinator must learn of first, each with its start offset, or -1.
+    pub initialize: Vec<(IdPartition, i64)>,
+    pub facts: Vec<Fact>,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct ShareGroup {
+    /// Its partition of `__consumer_offsets`.
+    partition: i32,
+    metadata: ShareGroupMetadata,
+    initializing: SortedMap<IdPartition, Micros>,
+    /// The subscribed topics with their number of partitions, as of the last heartbeat.
+    topics: SortedMap<Topic, usize>,
+    assigned_at: Option<Micros>,
+    /// When each member's session ends.
+    sessions: SortedMap<Rc<str>, Micros>,
+}
+
+impl ShareGroup {
+    fn new(partition: i32) -> ShareGroup {
+        ShareGroup {
+            partition,
+            metadata: ShareGroupMetadata::default(),
+            initializing: SortedMap::new(),
+            topics: SortedMap::new(),
+            assigned_at: None,
+            sessions: SortedMap::new(),
+        }
+    }
+
+    /// Its partition of `__consumer_offsets`.
+    pub fn partition(&self) -> i32 {
+        self.partition
+    }
+
+    pub fn epoch(&self) -> i32 {
+        self.metadata.epoch
+    }
+
+    /// The group's epoch when partitions were last assigned.
+    pub fn assignment_epoch(&self) -> i32 {
+        self.metadata.assignment_epoch
+    }
+
+    /// Share groups know no others (ShareGroupState).
+    pub fn state(&self) -> GroupState {
+        if self.metadata.members.is_empty() { GroupState::Empty } else { GroupState::Stable }
+    }
+
+    pub fn members(&self) -> &SortedMap<Rc<str>, ShareMember> {
+        &self.metadata.members
+    }
+
+    /// The record that keeps the group.
+    pub fn record(&self, name: &Rc<str>, now: Micros) -> Record {
+        let metadata = &self.metadata;
+        let value = format!("epoch={} members={}", metadata.epoch, metadata.members.len());
+        let typed = CoordinatorRecord::ShareGroup { group: name.clone(), metadata: Some(metadata.clone()) };
+        let timestamp_ms = now.div_euclid(MILLISECOND);
+        Record { id: None, key: Some(name.clone()), value: Some(value.into()), timestamp_ms, coordinator: Some(Rc::new(typed)) }
+    }
+
+    fn remove(&mut self, name: &Rc<str>, member: &Rc<str>, expired: bool, facts: &mut Vec<Fact>) -> bool {
+        self.sessions.remove(member);
+        if self.metadata.members.remove(member).is_none() {
+            return false;
+        }
+        self.metadata.epoch += 1;
+        facts.push(Fact::MemberLeft { group: name.clone(), member: member.clone(), expired });
+        if self.metadata.members.is_empty() {
+            facts.push(Fact::GroupEmpty { group: name.clone() });
+        }
+        true
+    }
+
+    /// Whether subscribed partitions that can be read are assigned to nobody (GroupMetadataManager.initializedAssignmentPending).
+    fn leaves_partitions_out(&self) -> bool {
+        let assigned: BTreeSet<&TopicPartition> = self.metadata.members.values().flat_map(|member| &member.target).collect();
+        self.metadata.initialized.iter().any(|(p, _)| self.topics.contains_key(&p.topic) && !assigned.contains(p))
+    }
+
+    fn heartbeat(
+        &mut self,
+        now: Micros,
+        beat: &ShareHeartbeat,
+        image: &MetadataImage,
+        config: &ShareGroupConfig,
+    ) -> Result<Beaten, ErrorCode> {
+        let mut beaten = Beaten::default();
+        let known = self.metadata.members.get(beat.member_id);
+        match known {
+            None if beat.epoch != 0 => return Err(ErrorCode::UnknownMemberId),
+            None if self.metadata.members.len() >= config.max_size => return Err(ErrorCode::GroupMaxSizeReached),
+            Some(member) if beat.epoch != 0 && beat.epoch != member.epoch && beat.epoch != member.previous_epoch => {
+                return Err(ErrorCode::FencedMemberEpoch);
+            }
+            _ => {}
+        }
+        let topics = beat.topics.or(known.map(|member| member.topics.as_slice())).unwrap_or_default().to_vec();
+        let mut bump = known.is_none_or(|member| member.topics != topics);
+        if known.is_none() {
+            beaten.facts.push(Fact::MemberJoined { group: beat.group.clone(), member: beat.member_id.clone() });
+        }
+        let before = self.metadata.clone();
+        let member = ShareMember {
+            client_id: beat.client_id.clone(),
+            epoch: 0,
+            previous_epoch: 0,
+            topics: Vec::new(),
+            target: Vec::new(),
+            assignment: Vec::new(),
+        };
+        self.metadata.members.entry(beat.member_id.clone()).or_insert(member).topics = topics;
+        let wanted: BTreeSet<&Topic> = self.metadata.members.values().flat_map(|member| &member.topics).collect();
+        let there = |topic: &&Topic| Some(((*topic).clone(), image.topics.get(*topic)?.partitions.len()));
+        let topics: SortedMap<Topic, usize> = wanted.iter().filter_map(there).collect();
+        bump |= std::mem::replace(&mut self.topics, topics) != self.topics;
+        bump |= self.metadata.assignment_epoch >= self.metadata.epoch && self.leaves_partitions_out();
+        self.metadata.epoch += i32::from(bump);
+        let may_assign = self.assigned_at.is_none_or(|at| now >= at + config.assignment_interval);
+        if self.metadata.assignment_epoch < self.metadata.epoch && may_assign {
+            let is_there = |(p, id): &&IdPartition| image.topics.get(&p.topic).is_some_and(|topic| topic.id == *id);
+            let partitions = self.metadata.initialized.iter().filter(is_there).map(|(partition, _)| partition.clone()).collect();
+            share_assignor::assign(&mut self.metadata.members, &partitions);
+            self.metadata.assignment_epoch = self.metadata.epoch;
+            self.assigned_at = Some(now);
+        }
+        let (epoch, count) = (self.metadata.assignment_epoch, self.metadata.members.len() as i32);
+        if let Some(member) = self.metadata.members.get_mut(beat.member_id) {
+            if member.epoch != epoch {
+                (member.previous_epoch, member.epoch) = (member.epoch, epoch);
+                member.assignment = member.target.clone();
+            }
+            (beaten.epoch, beaten.assignment) = (member.epoch, member.assignment.clone());
+        }
+        if self.metadata.assignment_epoch != before.assignment_epoch {
+            let (group, protocol) = (beat.group.clone(), "simple".into());
+            beaten.facts.push(Fact::GroupStable { group, generation: epoch, protocol, members: count });
+        }
+        beaten.changed = self.metadata != before;
+        beaten.initialize = self.uninitialized(now, image);
+        self.sessions.insert(beat.member_id.clone(), now + config.session_timeout);
+        Ok(beaten)
+    }
+
+    /// Subscribed partitions that no share coordinator knows yet. A new partition of a known topic begins at 0, so that nothing is missed.
+    fn uninitialized(&mut self, now: Micros, image: &MetadataImage) -> Vec<(IdPartition, i64)> {
+        let mut found = Vec::new();
+        for (topic, count) in &self.topics {
+            let Some(id) = image.topics.get(topic).map(|topic| topic.id) else { continue };
+            let of_topic = |(partition, of): &IdPartition| partition.topic == *topic && *of == id;
+            let is_known = self.metadata.initialized.iter().chain(self.initializing.keys()).any(of_topic);
+            for index in 0..*count as i32 {
+                let partition = (TopicPartition::new(topic, index), id);
+                let is_under_way = self.initializing.get(&partition).is_some_and(|since| now - since < INITIALIZE_RETRY);
+                if !self.metadata.initialized.contains(&partition) && !is_under_way {
+                    found.push((partition, if is_known { 0 } else { -1 }));
+                }
+            }
+        }
+        for (partition, _) in &found {
+            self.initializing.insert(partition.clone(), now);
+        }
+        found
+    }
+}
+
+/// The share groups of a group coordinator.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct ShareGroups {
+    groups: SortedMap<Rc<str>, ShareGroup>,
+}
+
+impl ShareGroups {
+    pub fn get(&self, group: &str) -> Option<&ShareGroup> {
+        self.groups.get(group)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (&Rc<str>, &ShareGroup)> {
+        self.groups.iter()
+    }
+
+    /// Loads the groups of a partition. Every member's session starts anew.
+    pub fn load<'r>(
+        &mut self,
+        now: Micros,
+        partition: i32,
+        records: impl Iterator<Item = &'r Record>,
+        config: &dyn Fn(&Rc<str>) -> ShareGroupConfig,
+    ) {
+        self.resign(partition);
+        for record in records {
+            match record.coordinator.as_deref() {
+                Some(CoordinatorRecord::ShareGroup { group, metadata: Some(metadata) }) => {
+                    let loaded = ShareGroup { metadata: metadata.clone(), ..ShareGroup::new(partition) };
+                    self.groups.insert(group.clone(), loaded);
+                }
+                Some(CoordinatorRecord::ShareGroup { group, metadata: None }) => {
+                    self.groups.remove(group);
+                }
+                _ => {}
+            }
+        }
+        for (name, group) in self.groups.iter_mut().filter(|(_, group)| group.partition == partition) {
+            let ends = now + config(name).session_timeout;
+            group.sessions = group.metadata.members.keys().map(|member| (member.clone(), ends)).collect();
+        }
+    }
+
+    /// The broker no longer leads a partition of `__consumer_offsets`.
+    pub fn resign(&mut self, partition: i32) {
+        self.groups.retain(|_, group| group.partition != partition);
+    }
+
+    /// Takes a heartbeat of a member that stays, joins or leaves (GroupMetadataManager.shareGroupHeartbeat).
+    pub fn heartbeat(
+        &mut self,
+        now: Micros,
+        partition: i32,
+        beat: &ShareHeartbeat,
+        image: &MetadataImage,
+        config: &ShareGroupConfig,
+    ) -> Result<Beaten, ErrorCode> {
+        if beat.epoch < 0 {
+            let group = self.groups.get_mut(beat.group).ok_or(ErrorCode::GroupIdNotFound)?;
+            let mut beaten = Beaten { epoch: beat.epoch, changed: true, ..Beaten::default() };
+            let was_there = group.remove(beat.group, beat.member_id, false, &mut beaten.facts);
+            return if was_there { Ok(beaten) } else { Err(ErrorCode::UnknownMemberId) };
+        }
+        if beat.epoch > 0 && !self.groups.contains_key(beat.group) {
+            return Err(ErrorCode::GroupIdNotFound);
+        }
+        self.groups.entry(beat.group.clone()).or_insert_with(|| ShareGroup::new(partition)).heartbeat(now, beat, image, config)
+    }
+
+    /// Share coordinators know these partitions now, or couldn't be told.
+    pub fn initialized(&mut self, group: &str, partition: &IdPartition, done: bool) {
+        if let Some(group) = self.groups.get_mut(group)
+            && group.initializing.remove(partition).is_some()
+            && done
+        {
+            group.metadata.initialized.insert(partition.clone());
+        }
+    }
+
+    /// Prepares to set a start offset from outside, which only a group without members allows; there may be no group yet
+    /// (GroupMetadataManager.alterShareGroupOffsets). `held_by` is its partition of `__consumer_offsets`. Returns the group's epoch.
+    pub fn alter_offset(&mut self, now: Micros, held_by: i32, group: &Rc<str>, partition: &IdPartition) -> Result<i32, ErrorCode> {
+        let group = self.groups.entry(group.clone()).or_insert_with(|| ShareGroup::new(held_by));
+        if !group.metadata.members.is_empty() {
+            return Err(ErrorCode::NonEmptyGroup);
+        }
+        group.initializing.insert(partition.clone(), now);
+        Ok(group.metadata.epoch)
+    }
+
+    /// The partitions whose states go with a topic or, without one, with the whole group. Nobody may be in it
+    /// (GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion).
+    pub fn to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
+        let metadata = &self.groups.get(group).ok_or(ErrorCode::GroupIdNotFound)?.metadata;
+        if !metadata.members.is_empty() {
+            return Err(ErrorCode::NonEmptyGroup);
+        }
+        let is_its = |(partition, _): &&IdPartition| topic.is_none_or(|topic| partition.topic == *topic);
+        let partitions: Vec<IdPartition> = metadata.initialized.iter().filter(is_its).cloned().collect();
+        if topic.is_some() && partitions.is_empty() { Err(ErrorCode::UnknownTopicOrPartition) } else { Ok(partitions) }
+    }
+
+    /// Share coordinators no longer know a partition.
+    pub fn forget_partition(&mut self, group: &str, partition: &IdPartition) {
+        if let Some(group) = self.groups.get_mut(group) {
+            group.metadata.initialized.remove(partition);
+        }
+    }
+
+    /// Forgets a deleted group, and returns its partition of `__consumer_offsets`.
+    pub fn remove(&mut self, group: &str) -> Option<i32> {
+        self.groups.remove(group).map(|group| group.partition)
+    }
+
+    /// Removes members whose session is over. Returns the groups they were in.
+    pub fn expire(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
+        let mut changed = Vec::new();
+        for (name, group) in &mut self.groups {
+            let silent: Vec<Rc<str>> = group.sessions.iter().filter(|(_, ends)| **ends <= now).map(|(member, _)| member.clone()).collect();
+            for member in &silent {
+                group.remove(name, member, true, facts);
+            }
+            if !silent.is_empty() {
+                changed.push(name.clone());
+            }
+        }
+        changed
+    }
+
+    /// When the next session may end.
+    pub fn next_expiry(&self) -> Option<Micros> {
+        self.groups.values().flat_map(|group| group.sessions.values()).min().copied()
+    }
+
+    /// Forgets a deleted topic. Returns the groups that knew it.
+    pub fn forget_topic(&mut self, topic: &str) -> Vec<Rc<str>> {
+        let mut changed = Vec::new();
+        for (name, group) in &mut self.groups {
+            let before = group.metadata.initialized.len();
+            group.metadata.initialized.retain(|(partition, _)| *partition.topic != *topic);
+            if group.metadata.initialized.len() < before {
+                changed.push(name.clone());
+            }
+        }
+        changed
+    }
+}

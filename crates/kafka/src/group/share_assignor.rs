@@ -1,0 +1,76 @@
+//! The `simple` assignor of share groups: every partition goes to equally many members, and every member gets equally many partitions
+//! (SimpleAssignor). Kafka walks hash maps of random ids here; this goes by name, which is one of the orders it may have.
+
+use crate::record::share::ShareMember;
+use crate::record::{Topic, TopicPartition};
+use crate::sim::SortedMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// Gives each member its target out of the partitions that can be read.
+pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: &BTreeSet<TopicPartition>) {
+    let topics: BTreeSet<Topic> = members.values().flat_map(|member| member.topics.iter().cloned()).collect();
+    let mut targets: Vec<BTreeSet<TopicPartition>> = members.values().map(|member| member.target.iter().cloned().collect()).collect();
+    let wanted = |topics: &BTreeSet<Topic>| partitions.iter().filter(|p| topics.contains(&p.topic)).cloned().collect::<Vec<_>>();
+    let all_alike = members.values().all(|member| topics.iter().all(|topic| member.topics.contains(topic)));
+    if all_alike {
+        let everyone: Vec<usize> = (0..targets.len()).collect();
+        share_out(&everyone, &wanted(&topics), &mut targets, &|_| true);
+    } else {
+        for topic in &topics {
+            let readers = members.values().enumerate().filter(|(_, member)| member.topics.contains(topic)).map(|(index, _)| index);
+            let readers: Vec<usize> = readers.collect();
+            share_out(&readers, &wanted(&[topic.clone()].into()), &mut targets, &|p| p.topic == *topic);
+        }
+    }
+    for ((_, member), target) in members.iter_mut().zip(targets) {
+        member.target = target.into_iter().filter(|partition| member.topics.contains(&partition.topic)).collect();
+    }
+}
+
+/// Shares partitions out among members, who keep what they have as far as that is fair. `concerns` tells which of their partitions count.
+fn share_out(
+    members: &[usize],
+    partitions: &[TopicPartition],
+    targets: &mut [BTreeSet<TopicPartition>],
+    concerns: &dyn Fn(&TopicPartition) -> bool,
+) {
+    for target in targets.iter_mut() {
+        target.retain(|partition| !concerns(partition) || partitions.contains(partition));
+    }
+    if members.is_empty() || partitions.is_empty() {
+        return;
+    }
+    let sharing = members.len().div_ceil(partitions.len());
+    let slots = sharing * partitions.len();
+    let quota = |place: usize| (slots * (place + 1)).div_ceil(members.len()) - (slots * place).div_ceil(members.len());
+    let held = |target: &BTreeSet<TopicPartition>| target.iter().filter(|p| concerns(p)).count();
+    for (place, member) in members.iter().enumerate() {
+        while held(&targets[*member]) > quota(place) {
+            let Some(first) = targets[*member].iter().find(|p| concerns(p)).cloned() else { break };
+            targets[*member].remove(&first);
+        }
+    }
+    let mut readers: BTreeMap<&TopicPartition, usize> = BTreeMap::new();
+    for partition in partitions {
+        let mut with: Vec<usize> = members.iter().copied().filter(|member| targets[*member].contains(partition)).collect();
+        while with.len() > sharing {
+            targets[with.remove(0)].remove(partition);
+        }
+        readers.insert(partition, with.len());
+    }
+    // Members that have less than their share take turns.
+    let mut next = 0;
+    for (partition, count) in readers {
+        for _ in count..sharing {
+            let turns = (next..next + members.len()).map(|turn| turn % members.len());
+            let takes = |place: &usize| {
+                let target = &targets[members[*place]];
+                !target.contains(partition) && held(target) < quota(*place)
+            };
+            let Some(place) = turns.into_iter().find(takes) else { break };
+            targets[members[place]].insert(partition.clone());
+            next = place + 1;
+        }
+    }
+}

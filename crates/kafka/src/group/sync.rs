@@ -1,0 +1,122 @@
+//! The second phase of a rebalance: the leader's assignment is written and handed out.
+
+use super::classic_group::ClassicGroup;
+use super::effects::{Context, Purpose};
+use super::state::GroupState;
+use crate::errors::ErrorCode;
+use crate::fact::Fact;
+use crate::protocol::group::{GroupRequest, GroupResponse};
+use crate::record::coordinator::Opaque;
+use crate::sim::SortedMap;
+use crate::sim::network::Ticket;
+use std::rc::Rc;
+
+/// The response to SyncGroup; with an error, there is no assignment.
+pub(super) fn synced(error: ErrorCode, assignment: Opaque) -> GroupResponse {
+    GroupResponse::SyncGroup { error, assignment }
+}
+
+impl ClassicGroup {
+    /// Handles SyncGroup, which waits until the leader's assignment is written (GroupMetadataManager.classicGroupSyncToClassicGroup).
+    pub(super) fn sync(&mut self, ticket: Ticket, request: &GroupRequest, cx: &mut Context) {
+        let GroupRequest::SyncGroup { generation, member_id, instance_id, protocol_type, protocol, assignments, .. } = request else {
+            return;
+        };
+        let generation = *generation;
+        let differs = |named: &Option<Rc<str>>, own: &Option<Rc<str>>| named.is_some() && own.is_some() && named != own;
+        let error = match self.validate_member(member_id, instance_id.as_deref()) {
+            _ if self.state == GroupState::Dead => ErrorCode::CoordinatorNotAvailable,
+            ErrorCode::None if generation != self.generation => ErrorCode::IllegalGeneration,
+            ErrorCode::None if differs(protocol_type, &self.protocol_type) || differs(protocol, &self.protocol) => {
+                ErrorCode::InconsistentGroupProtocol
+            }
+            error => error,
+        };
+        if !error.is_none() {
+            return cx.answer(ticket, synced(error, Opaque::default()));
+        }
+        match self.state {
+            GroupState::Empty | GroupState::Dead | GroupState::Assigning | GroupState::Reconciling => {
+                cx.answer(ticket, synced(ErrorCode::UnknownMemberId, Opaque::default()));
+            }
+            GroupState::PreparingRebalance => cx.answer(ticket, synced(ErrorCode::RebalanceInProgress, Opaque::default())),
+            GroupState::CompletingRebalance => {
+                self.pending_sync.remove(member_id);
+                if let Some(member) = self.members.get_mut(member_id) {
+                    member.awaiting_sync = Some(ticket);
+                }
+                if self.is_leader(member_id) {
+                    let by_member: SortedMap<_, _> = assignments.iter().cloned().collect();
+                    let metadata = self.to_metadata(|id, _| by_member.get(id).cloned().unwrap_or_default());
+                    self.store(metadata, Purpose::Assignment { generation, by_member }, cx);
+                }
+            }
+            GroupState::Stable => {
+                self.pending_sync.remove(member_id);
+                self.restart_session(member_id, cx);
+                let assignment = self.members.get(member_id).map(|member| member.assignment.clone()).unwrap_or_default();
+                cx.answer(ticket, synced(ErrorCode::None, assignment));
+            }
+        }
+    }
+
+    /// Hands out the assignment of a generation once it is written, unless the group has moved on.
+    pub(super) fn assigned(&mut self, generation: i32, by_member: &SortedMap<Rc<str>, Opaque>, cx: &mut Context) {
+        if self.state != GroupState::CompletingRebalance || generation != self.generation {
+            return;
+        }
+        for (id, member) in &mut self.members {
+            member.assignment = by_member.get(id).cloned().unwrap_or_default();
+        }
+        self.state = GroupState::Stable;
+        self.propagate_assignment(ErrorCode::None, cx);
+        cx.fact(Fact::GroupStable {
+            group: self.id.clone(),
+            generation,
+            protocol: self.protocol.clone().unwrap_or_else(|| "".into()),
+            members: self.members.len() as i32,
+        });
+    }
+
+    /// Makes every member rejoin because the assignment couldn't be written.
+    pub(super) fn assignment_failed(&mut self, generation: i32, error: ErrorCode, cx: &mut Context) {
+        if self.state == GroupState::CompletingRebalance && generation == self.generation {
+            self.reset_assignment(error, cx);
+            self.prepare_or_complete(cx);
+        }
+    }
+
+    /// Clears all assignments, and answers waiting SyncGroups with `error`.
+    pub(super) fn reset_assignment(&mut self, error: ErrorCode, cx: &mut Context) {
+        for (_, member) in &mut self.members {
+            member.assignment = Opaque::default();
+        }
+        self.propagate_assignment(error, cx);
+    }
+
+    fn propagate_assignment(&mut self, error: ErrorCode, cx: &mut Context) {
+        let ids: Vec<Rc<str>> = self.members.keys().cloned().collect();
+        for id in ids {
+            let Some(member) = self.members.get_mut(&id) else { continue };
+            let Some(ticket) = member.awaiting_sync.take() else { continue };
+            cx.answer(ticket, synced(error, member.assignment.clone()));
+            self.restart_session(&id, cx);
+        }
+    }
+
+    /// Removes the members of a generation that never synced, and rebalances the rest (GroupMetadataManager.expirePendingSync).
+    pub(super) fn on_sync_timer(&mut self, generation: i32, cx: &mut Context) {
+        let syncing = matches!(self.state, GroupState::CompletingRebalance | GroupState::Stable);
+        if !syncing || generation != self.generation || self.sync_deadline.is_none_or(|at| at > cx.now) {
+            return;
+        }
+        self.sync_deadline = None;
+        if self.pending_sync.is_empty() {
+            return;
+        }
+        for id in std::mem::take(&mut self.pending_sync) {
+            self.remove(&id, true, cx);
+        }
+        self.prepare_or_complete(cx);
+    }
+}

@@ -1,0 +1,85 @@
+//! Offsets that were committed in a transaction and wait for its end (OffsetMetadataManager.pendingTransactionalOffsets).
+
+use super::coordinator::GroupCoordinator;
+use super::effects::{AppendId, Pending, Purpose};
+use crate::record::TopicPartition;
+use crate::record::coordinator::CommittedOffset;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct PendingOffset {
+    /// The partition of `__consumer_offsets` that holds it.
+    stored_in: i32,
+    producer_id: i64,
+    pub(super) group: Rc<str>,
+    pub(super) partition: TopicPartition,
+    pub(super) committed: CommittedOffset,
+    /// A later commit outside the transaction is newer.
+    outdated: bool,
+}
+
+/// They are few, and mostly none.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct PendingOffsets(Vec<PendingOffset>);
+
+impl PendingOffsets {
+    pub(super) fn add(
+        &mut self,
+        stored_in: i32,
+        producer_id: i64,
+        group: &Rc<str>,
+        partition: &TopicPartition,
+        committed: CommittedOffset,
+    ) {
+        self.0.retain(|p| (p.producer_id, &p.group, &p.partition) != (producer_id, group, partition));
+        let (group, partition) = (group.clone(), partition.clone());
+        self.0.push(PendingOffset { stored_in, producer_id, group, partition, committed, outdated: false });
+    }
+
+    /// Takes note of a commit outside any transaction, or of a deleted offset.
+    pub(super) fn note_commit(&mut self, group: &Rc<str>, partition: &TopicPartition, deleted: bool) {
+        for pending in self.0.iter_mut().filter(|p| p.group == *group && p.partition == *partition) {
+            pending.outdated = true;
+        }
+        if deleted {
+            self.0.retain(|p| p.group != *group || p.partition != *partition);
+        }
+    }
+
+    /// Whether the end of a transaction may still change the group's offset of this partition, or of any.
+    pub(super) fn concern(&self, group: &Rc<str>, partition: Option<&TopicPartition>) -> bool {
+        self.0.iter().any(|p| p.group == *group && partition.is_none_or(|partition| p.partition == *partition))
+    }
+
+    /// Forgets a deleted group, and returns the partitions of its pending offsets.
+    pub(super) fn forget(&mut self, group: &Rc<str>) -> BTreeSet<TopicPartition> {
+        let partitions = self.0.iter().filter(|p| p.group == *group).map(|p| p.partition.clone()).collect();
+        self.0.retain(|p| p.group != *group);
+        partitions
+    }
+
+    /// Ends a transaction and returns the offsets that take effect if it commits.
+    pub(super) fn end(&mut self, stored_in: i32, producer_id: i64) -> Vec<PendingOffset> {
+        let is_its = |p: &PendingOffset| p.stored_in == stored_in && p.producer_id == producer_id;
+        let ended = self.0.iter().filter(|p| is_its(p) && !p.outdated).cloned().collect();
+        self.0.retain(|p| !is_its(p));
+        ended
+    }
+
+    pub(super) fn unload(&mut self, stored_in: i32) {
+        self.0.retain(|p| p.stored_in != stored_in);
+    }
+}
+
+impl GroupCoordinator {
+    /// The broker has appended the marker that ends a transaction. Its offsets take effect with [`GroupCoordinator::append_done`].
+    pub fn end_transaction(&mut self, partition: i32, producer_id: i64, commit: bool) -> AppendId {
+        self.next_append += 1;
+        let id = AppendId(self.next_append);
+        let purpose = Purpose::EndTransaction { producer_id, commit };
+        self.pending.insert(id, Pending { partition, group: Rc::from(""), purpose });
+        id
+    }
+}

@@ -1,0 +1,180 @@
+//! Compacts a log: of the records with the same key only the last one stays (Cleaner).
+
+use super::{CHUNK_BATCHES, Chunk, Log};
+use crate::record::{BatchKind, Opened, RecordBatch, Records};
+use crate::sim::SortedMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// When a topic's logs are compacted, and for how long tombstones stay.
+#[derive(Clone, Copy, Debug, Hash)]
+pub struct Compaction {
+    /// `min.cleanable.dirty.ratio`, in millionths.
+    pub min_cleanable_dirty_ratio: i64,
+    /// `min.compaction.lag.ms`.
+    pub min_lag_ms: i64,
+    /// `max.compaction.lag.ms`.
+    pub max_lag_ms: i64,
+    /// `delete.retention.ms`.
+    pub delete_retention_ms: i64,
+}
+
+impl Log {
+    /// Compacts the log if enough of it is dirty (LogCleanerManager.grabFilthiestCompactedLog). Returns how many records went.
+    pub fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: Compaction) -> usize {
+        let clean_to = self.clean_to.max(self.start_offset);
+        let young = |segment: &super::segment::Segment| config.min_lag_ms > 0 && segment.largest_timestamp_ms > now_ms - config.min_lag_ms;
+        let young = self.closed.iter().find(|segment| segment.base_offset >= clean_to && young(segment));
+        let to = young.map_or(self.active_segment.base_offset, |segment| segment.base_offset).min(last_stable_offset);
+        let bytes = |from: i64, to: i64| -> i64 {
+            self.closed.iter().filter(|segment| (from..to).contains(&segment.base_offset)).map(|segment| segment.bytes).sum()
+        };
+        let (clean, dirty) = (bytes(i64::MIN, clean_to), bytes(clean_to, to));
+        if to <= clean_to || dirty == 0 {
+            return 0;
+        }
+        let oldest = self.closed.iter().find(|segment| segment.base_offset >= clean_to).map_or(now_ms, |s| s.largest_timestamp_ms);
+        let is_overdue = now_ms - oldest > config.max_lag_ms;
+        if !is_overdue && dirty.saturating_mul(1_000_000) <= config.min_cleanable_dirty_ratio.saturating_mul(clean + dirty) {
+            return 0;
+        }
+        let gone = self.compact(now_ms, to, config.delete_retention_ms);
+        self.clean_to = to;
+        gone
+    }
+
+    fn compact(&mut self, now_ms: i64, to: i64, delete_retention_ms: i64) -> usize {
+        let batches: Vec<Rc<RecordBatch>> = self.batches(self.first_offset(), self.end_offset).cloned().collect();
+        let aborted = aborted(&batches, to);
+        let opened: Vec<Option<Opened>> = batches.iter().map(|batch| open(batch).filter(|_| batch.last_offset < to)).collect();
+        let all: Vec<Vec<Entry>> = batches.iter().zip(&opened).map(|(batch, opened)| entries(batch, opened.as_ref())).collect();
+        let mut latest: BTreeMap<&[u8], i64> = BTreeMap::new();
+        for (batch, entries) in batches.iter().zip(&all) {
+            if batch.last_offset < to && is_data(batch) && !aborted.contains(&batch.base_offset) {
+                latest.extend(entries.iter().filter_map(|entry| Some((entry.key?, entry.offset))));
+            }
+        }
+        let mut horizons = SortedMap::new();
+        let mut with_data = BTreeSet::new();
+        let mut gone = 0;
+        let mut kept = Vec::with_capacity(batches.len());
+        for ((batch, opened), entries) in batches.iter().zip(&opened).zip(&all) {
+            if batch.last_offset >= to {
+                kept.push(batch.clone());
+                continue;
+            }
+            // Sent before the topic was compacted.
+            if opened.is_none() && matches!(batch.records, Records::Sent(_)) {
+                with_data.insert(batch.producer_id);
+                kept.push(batch.clone());
+                continue;
+            }
+            // A tombstone or marker that has been compacted once stays for `delete.retention.ms`, so that slow readers see it (KIP-534).
+            let horizon = self.delete_horizons.get(&batch.base_offset).copied();
+            let has_expired = horizon.is_some_and(|horizon| now_ms >= horizon);
+            let stays = |entry: &Entry| match batch.kind {
+                BatchKind::Commit | BatchKind::Abort => with_data.contains(&batch.producer_id) || !has_expired,
+                _ if aborted.contains(&batch.base_offset) => false,
+                _ => {
+                    let is_latest = entry.key.is_some_and(|key| latest.get(key).is_none_or(|latest| *latest <= entry.offset));
+                    is_latest && (!entry.is_tombstone || !has_expired)
+                }
+            };
+            let stays: Vec<bool> = entries.iter().map(stays).collect();
+            let left = stays.iter().filter(|stays| **stays).count();
+            gone += entries.len() - left;
+            let ages = match batch.kind {
+                BatchKind::Commit | BatchKind::Abort => !with_data.remove(&batch.producer_id),
+                _ => entries.iter().zip(&stays).any(|(entry, stays)| *stays && entry.is_tombstone),
+            };
+            if ages && left > 0 {
+                horizons.insert(batch.base_offset, horizon.unwrap_or_else(|| now_ms.saturating_add(delete_retention_ms)));
+            }
+            if is_data(batch) && left > 0 {
+                with_data.insert(batch.producer_id);
+            }
+            // The last batch of a producer holds its sequence number, so it stays even without records.
+            let is_last = self.producers.get(batch.producer_id).is_some_and(|state| state.last_offset == batch.last_offset);
+            if left == entries.len() {
+                kept.push(batch.clone());
+            } else if left > 0 || is_last {
+                kept.push(Rc::new(RecordBatch { records: only(&batch.records, opened.as_ref(), &stays), ..(**batch).clone() }));
+            }
+        }
+        self.delete_horizons = horizons;
+        self.store(kept);
+        self.merge_closed_segments(to);
+        gone
+    }
+
+    /// Replaces all batches.
+    fn store(&mut self, mut batches: Vec<Rc<RecordBatch>>) {
+        self.active = batches.split_off(batches.len() - batches.len() % CHUNK_BATCHES);
+        self.sealed = batches.chunks(CHUNK_BATCHES).map(|batches| Rc::new(Chunk::new(batches.to_vec()))).collect();
+    }
+
+    /// Compacted segments become one.
+    fn merge_closed_segments(&mut self, to: i64) {
+        let compacted = self.closed.iter().take_while(|segment| segment.base_offset < to).count();
+        let end = self.closed.get(compacted).map_or(self.active_segment.base_offset, |next| next.base_offset);
+        if compacted > 0 {
+            let merged = self.measure(self.first_offset(), end);
+            self.closed.splice(..compacted, [merged]);
+        }
+    }
+}
+
+/// What compaction needs to know of a record.
+struct Entry<'a> {
+    offset: i64,
+    key: Option<&'a [u8]>,
+    is_tombstone: bool,
+}
+
+fn open(batch: &RecordBatch) -> Option<Opened> {
+    if let Records::Sent(sent) = &batch.records { sent.open_kept() } else { None }
+}
+
+/// The records of a batch, which is `opened` if a stock client sent it.
+fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a Opened>) -> Vec<Entry<'a>> {
+    let simulated = batch.records.simulated().iter().map(|(delta, record)| {
+        let key = record.key.as_deref().map(str::as_bytes);
+        Entry { offset: batch.base_offset + i64::from(*delta), key, is_tombstone: record.value.is_none() }
+    });
+    let sent = opened.map(Opened::records).unwrap_or_default().into_iter().map(|record| Entry {
+        offset: batch.base_offset + i64::from(record.offset_delta),
+        key: record.key,
+        is_tombstone: record.value.is_none(),
+    });
+    simulated.chain(sent).collect()
+}
+
+/// The records that stay.
+fn only(records: &Records, opened: Option<&Opened>, stays: &[bool]) -> Records {
+    match (records, opened) {
+        (Records::Sent(sent), Some(opened)) => Records::Sent(Rc::new(sent.only(opened, stays))),
+        _ => Records::Simulated(records.simulated().iter().zip(stays).filter(|(_, stays)| **stays).map(|(r, _)| r.clone()).collect()),
+    }
+}
+
+fn is_data(batch: &RecordBatch) -> bool {
+    matches!(batch.kind, BatchKind::Data | BatchKind::Transactional)
+}
+
+/// The base offsets of the batches before `to` whose transaction was aborted.
+fn aborted(batches: &[Rc<RecordBatch>], to: i64) -> BTreeSet<i64> {
+    let mut ends: SortedMap<i64, BatchKind> = SortedMap::new();
+    let mut aborted = BTreeSet::new();
+    for batch in batches.iter().rev() {
+        match batch.kind {
+            BatchKind::Commit | BatchKind::Abort => {
+                ends.insert(batch.producer_id, batch.kind);
+            }
+            BatchKind::Transactional if batch.last_offset < to && ends.get(&batch.producer_id) == Some(&BatchKind::Abort) => {
+                aborted.insert(batch.base_offset);
+            }
+            _ => {}
+        }
+    }
+    aborted
+}

@@ -1,0 +1,245 @@
+//! A replica's log: its batches, their leader epochs and producers, and how much of it is flushed (UnifiedLog).
+
+pub mod cleaner;
+pub mod epoch_cache;
+pub mod producer_state;
+pub mod retention;
+mod segment;
+pub mod shared;
+
+use crate::record::{DirectoryId, RecordBatch};
+use crate::sim::{Micros, SortedMap};
+use epoch_cache::LeaderEpochCache;
+use producer_state::ProducerStates;
+use segment::Segment;
+use serde::{Deserialize, Serialize};
+use shared::Computed;
+use std::rc::Rc;
+
+/// How many batches a chunk holds. Snapshots share chunks, so this number affects speed alone.
+const CHUNK_BATCHES: usize = 128;
+
+/// A part of the log that never changes, so snapshots can share it. Chunks have nothing to do with Kafka's segments.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Chunk {
+    batches: Vec<Rc<RecordBatch>>,
+    computed: Computed,
+}
+
+/// The topic's configuration of when a log flushes by itself.
+#[derive(Clone, Copy, Debug, Hash)]
+pub struct FlushPolicy {
+    /// `flush.messages`: flush as soon as this many records are only in the page cache.
+    pub messages: i64,
+    /// `segment.bytes`: a full segment is flushed when the next one begins.
+    pub segment_bytes: i64,
+    /// `segment.ms`: likewise, an old one.
+    pub segment_ms: i64,
+}
+
+impl FlushPolicy {
+    /// Only a clean shutdown flushes.
+    pub const NEVER: FlushPolicy = FlushPolicy { messages: i64::MAX, segment_bytes: i64::MAX, segment_ms: i64::MAX };
+}
+
+/// The log of one replica. What it keeps when its host loses power is what was flushed.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct Log {
+    start_offset: i64,
+    end_offset: i64,
+    #[serde(skip)]
+    sealed: Vec<Rc<Chunk>>,
+    active: Vec<Rc<RecordBatch>>,
+    /// The recovery point: everything before it is on disk, not only in the page cache.
+    pub flushed_to: i64,
+    /// When the log was last flushed or loaded.
+    pub flushed_at: Micros,
+    /// The log directory that holds it.
+    pub directory: DirectoryId,
+    /// Kafka's segments before the active one.
+    closed: Vec<Segment>,
+    active_segment: Segment,
+    /// Everything before it has been compacted (`cleaner-offset-checkpoint`).
+    clean_to: i64,
+    /// When compaction may remove the tombstones or the marker of a batch, by its base offset (KIP-534).
+    delete_horizons: SortedMap<i64, i64>,
+    pub epochs: LeaderEpochCache,
+    pub producers: ProducerStates,
+    /// Where the log ended when its broker last stored a snapshot of the producers.
+    snapshot_at: i64,
+}
+
+impl Log {
+    pub fn starting_at(offset: i64) -> Log {
+        Log { start_offset: offset, end_offset: offset, flushed_to: offset, active_segment: Segment::starting_at(offset), ..Log::default() }
+    }
+
+    pub fn new_in(directory: DirectoryId) -> Log {
+        Log { directory, ..Log::default() }
+    }
+
+    pub fn start_offset(&self) -> i64 {
+        self.start_offset
+    }
+
+    /// The offset of the next record (LEO).
+    pub fn end_offset(&self) -> i64 {
+        self.end_offset
+    }
+
+    /// The epoch of the last record, or -1.
+    pub fn latest_epoch(&self) -> i32 {
+        self.epochs.latest_epoch().unwrap_or(-1)
+    }
+
+    /// Appends a batch, and takes note of its epoch and producer.
+    pub fn append(&mut self, batch: Rc<RecordBatch>) {
+        assert!(batch.base_offset >= self.end_offset, "a batch is appended at the log end");
+        self.epochs.assign(batch.leader_epoch, batch.base_offset);
+        self.producers.replay(&batch);
+        self.end_offset = batch.next_offset();
+        self.active.push(batch);
+        if self.active.len() == CHUNK_BATCHES {
+            let batches = std::mem::take(&mut self.active);
+            self.sealed.push(Rc::new(Chunk::new(batches)));
+        }
+    }
+
+    /// Appends a batch as a broker does, and flushes as configured: a full segment when the next one begins (UnifiedLog.roll), and once
+    /// enough records wait (UnifiedLog.append).
+    pub fn append_and_flush(&mut self, batch: Rc<RecordBatch>, policy: FlushPolicy) {
+        if self.active_segment.is_full_for(&batch, policy.segment_bytes, policy.segment_ms) {
+            self.roll();
+        }
+        self.active_segment.add(&batch);
+        self.append(batch);
+        if self.end_offset - self.flushed_to >= policy.messages {
+            self.flush();
+        }
+    }
+
+    /// The batches from the one that holds `from`, in slices as they are stored.
+    fn runs(&self, from: i64) -> impl Iterator<Item = &[Rc<RecordBatch>]> {
+        // Readers are nearly always at the end.
+        let at_end = self.active.first().is_some_and(|b| b.base_offset <= from);
+        let lies_before = |s: &Rc<Chunk>| s.batches.last().is_none_or(|b| b.last_offset < from);
+        let first = if at_end { self.sealed.len() } else { self.sealed.partition_point(lies_before) };
+        let sealed = self.sealed.get(first..).unwrap_or_default().iter().map(|s| s.batches.as_slice());
+        sealed.chain([self.active.as_slice()]).map(move |run| run.get(run.partition_point(|b| b.last_offset < from)..).unwrap_or_default())
+    }
+
+    /// The batches that hold offsets in `from..to`.
+    pub fn batches(&self, from: i64, to: i64) -> impl Iterator<Item = &Rc<RecordBatch>> {
+        self.runs(from).flatten().take_while(move |b| b.base_offset < to)
+    }
+
+    /// The first record from an offset on that isn't older than this, with its timestamp. Brokers only tell the batch in which a stock client sent
+    /// it, and this looks inside.
+    pub fn first_since(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
+        let mut batches = self.batches(from, self.end_offset).filter(|batch| batch.max_timestamp_ms() >= Some(timestamp_ms));
+        let batch = batches.next()?;
+        let found = batch.open().ok()?.into_iter().find(|(offset, record)| *offset >= from && record.timestamp_ms >= timestamp_ms);
+        found.map(|(offset, record)| (offset, record.timestamp_ms))
+    }
+
+    /// The first of the youngest records before an offset, with its timestamp and leader epoch (ListOffsetsRequest.MAX_TIMESTAMP).
+    pub fn youngest(&self, before: i64) -> Option<(i64, i64, i32)> {
+        let batches = self.batches(self.start_offset, before);
+        let batch = batches.reduce(|a, b| if b.max_timestamp_ms() > a.max_timestamp_ms() { b } else { a })?;
+        let found = batch.open().ok()?.into_iter().find(|(_, record)| Some(record.timestamp_ms) == batch.max_timestamp_ms());
+        found.map(|(offset, record)| (offset, record.timestamp_ms, batch.leader_epoch))
+    }
+
+    /// Reads whole batches in `from..to`, up to `max_bytes` but at least one (LocalLog.read).
+    pub fn read(&self, from: i64, to: i64, max_bytes: i32) -> Vec<Rc<RecordBatch>> {
+        let (mut bytes, mut out) = (0, Vec::new());
+        for run in self.runs(from) {
+            for batch in run {
+                bytes += batch.size_bytes();
+                if batch.base_offset >= to || bytes > max_bytes && !out.is_empty() {
+                    return out;
+                }
+                out.push(batch.clone());
+            }
+        }
+        out
+    }
+
+    /// Truncates the log to end at `offset` (UnifiedLog.truncateTo). If the log is no longer than that, only its epochs are truncated.
+    pub fn truncate_to(&mut self, offset: i64) {
+        self.epochs.truncate_from_end(offset);
+        if offset >= self.end_offset {
+            return;
+        }
+        while self.sealed.last().is_some_and(|s| s.batches.last().is_some_and(|b| b.last_offset >= offset)) {
+            let Some(chunk) = self.sealed.pop() else { break };
+            let mut batches = chunk.batches.clone();
+            batches.append(&mut self.active);
+            self.active = batches;
+        }
+        // Batches are removed as a whole.
+        let straddling = self.active.iter().find(|b| b.last_offset >= offset && b.base_offset < offset).map(|b| b.base_offset);
+        self.active.retain(|b| b.last_offset < offset);
+        self.end_offset = straddling.unwrap_or(offset);
+        self.start_offset = self.start_offset.min(self.end_offset);
+        self.flushed_to = self.flushed_to.min(self.end_offset);
+        self.truncate_segments();
+        self.rebuild_producers();
+    }
+
+    fn truncate_segments(&mut self) {
+        self.clean_to = self.clean_to.min(self.end_offset);
+        while self.active_segment.base_offset > self.end_offset {
+            self.active_segment = self.closed.pop().unwrap_or(Segment::starting_at(self.end_offset));
+        }
+        self.active_segment = self.measure(self.active_segment.base_offset, self.end_offset);
+    }
+
+    /// Removes everything and starts again at `offset`.
+    pub fn restart_at(&mut self, offset: i64) {
+        *self = Log { directory: self.directory, ..Log::starting_at(offset) };
+    }
+
+    /// Raises the log start offset (UnifiedLog.maybeIncrementLogStartOffset). The records before it go with their segments.
+    pub fn advance_start_to(&mut self, offset: i64) {
+        if offset > self.start_offset {
+            self.start_offset = offset.min(self.end_offset);
+            self.epochs.truncate_from_start(self.start_offset);
+        }
+    }
+
+    /// Loses what was only in the page cache or, with `keep`, everything from that offset on. The epochs stay as they are: their checkpoint
+    /// file is synced with every write.
+    pub fn lose_power(&mut self, keep: Option<i64>) {
+        let epochs = self.epochs.clone();
+        self.truncate_to(keep.unwrap_or(self.flushed_to).max(self.start_offset));
+        self.epochs = epochs;
+    }
+
+    /// Loads the log when its broker starts: epochs without a record are removed (LogLoader).
+    pub fn load(&mut self) {
+        self.epochs.truncate_from_end(self.end_offset);
+    }
+
+    pub fn flush(&mut self) {
+        self.flushed_to = self.end_offset;
+    }
+
+    /// Closes the log when its broker stops. The next process knows of its producers what the snapshot has (UnifiedLog.close).
+    pub fn close(&mut self) {
+        self.flush();
+        self.snapshot_at = self.end_offset;
+        self.producers.keep_last_batches();
+    }
+
+    fn rebuild_producers(&mut self) {
+        // Truncation deletes the snapshots of what is gone.
+        if self.snapshot_at > self.end_offset {
+            self.snapshot_at = 0;
+        }
+        let mut producers = ProducerStates::rebuilt(self.batches(self.start_offset, self.snapshot_at).map(|b| &**b));
+        producers.keep_last_batches();
+        self.batches(self.snapshot_at.max(self.start_offset), self.end_offset).for_each(|batch| producers.replay(batch));
+        self.producers = producers;
+    }
+}

@@ -1,0 +1,226 @@
+//! What a log knows about idempotent producers and their transactions, in order to refuse gaps, recognise duplicates, and tell what is decided
+//! (ProducerStateManager).
+
+use crate::errors::ErrorCode;
+use crate::record::coordinator::ProducerIdAndEpoch;
+use crate::record::{BatchKind, NO_PRODUCER_ID, RecordBatch};
+use crate::sim::SortedMap;
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+
+/// How many batches are remembered for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN).
+pub const NUM_BATCHES_TO_RETAIN: usize = 5;
+
+/// A batch in the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct BatchMetadata {
+    pub first_sequence: i32,
+    pub last_sequence: i32,
+    pub base_offset: i64,
+    pub last_offset: i64,
+}
+
+/// What the log knows about one producer.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ProducerState {
+    pub epoch: i16,
+    /// The last batches of this epoch, the oldest first.
+    pub batches: VecDeque<BatchMetadata>,
+    /// The offset of the last record or marker.
+    pub last_offset: i64,
+    pub last_timestamp_ms: i64,
+    /// The start of its open transaction, if there is one.
+    pub current_transaction_first_offset: Option<i64>,
+    /// The epoch of the transaction coordinator that wrote its last marker, or -1.
+    pub coordinator_epoch: i32,
+}
+
+/// A transaction that has its marker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Ended {
+    producer_id: i64,
+    first_offset: i64,
+    /// The marker's.
+    last_offset: i64,
+}
+
+/// What to do with a producer's batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AppendCheck {
+    /// The log needs it.
+    Append,
+    /// The log already holds it: return these offsets and append nothing.
+    Duplicate { base_offset: i64, last_offset: i64 },
+    /// With INVALID_PRODUCER_EPOCH or OUT_OF_ORDER_SEQUENCE_NUMBER.
+    Refused(ErrorCode),
+}
+
+/// The producers of one partition by id. They follow from the batches in the log alone, so a truncation rebuilds them from what is left.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ProducerStates {
+    producers: SortedMap<i64, ProducerState>,
+    /// The first offsets of the open transactions, ascending.
+    open: Vec<i64>,
+    /// Transactions whose markers may not be below the high watermark yet, by marker.
+    ended: Vec<Ended>,
+    /// All aborted transactions, by marker (AbortedTxn).
+    aborted: Vec<Ended>,
+}
+
+impl ProducerStates {
+    /// The producers of these batches.
+    pub fn rebuilt<'a>(batches: impl IntoIterator<Item = &'a RecordBatch>) -> Self {
+        let mut states = ProducerStates::default();
+        for batch in batches {
+            states.replay(batch);
+        }
+        states
+    }
+
+    pub fn get(&self, producer_id: i64) -> Option<&ProducerState> {
+        self.producers.get(&producer_id)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (i64, &ProducerState)> {
+        self.producers.iter().map(|(id, state)| (*id, state))
+    }
+
+    /// Whether a batch may be appended (ProducerAppendInfo). Batches without a producer id always may.
+    pub fn check(&self, batch: &RecordBatch) -> AppendCheck {
+        let (first, last) = (batch.base_sequence, batch.last_sequence());
+        // Each transaction begins at 0, so the topic is not the one that the transaction began with (KIP-890).
+        let joins_late = batch.kind == BatchKind::Transactional && first > 0;
+        let known = match self.producers.get(&batch.producer_id) {
+            Some(known) if batch.producer_id != NO_PRODUCER_ID => known,
+            _ if joins_late => return AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber),
+            _ => return AppendCheck::Append,
+        };
+        // What a group coordinator writes in a transaction has no sequence numbers.
+        let numbered = first >= 0;
+        if numbered
+            && batch.producer_epoch == known.epoch
+            && let Some(same) = known.batches.iter().find(|b| b.first_sequence == first && b.last_sequence == last)
+        {
+            return AppendCheck::Duplicate { base_offset: same.base_offset, last_offset: same.last_offset };
+        }
+        if batch.producer_epoch < known.epoch {
+            return AppendCheck::Refused(ErrorCode::InvalidProducerEpoch);
+        }
+        let in_order = if joins_late && known.batches.is_empty() {
+            false
+        } else if !numbered || matches!(batch.kind, BatchKind::Commit | BatchKind::Abort) {
+            true
+        } else if batch.producer_epoch != known.epoch {
+            first == 0
+        } else {
+            let previous = known.batches.back().map_or(-1, |b| b.last_sequence);
+            previous.checked_add(1).unwrap_or(0) == first
+        };
+        if in_order { AppendCheck::Append } else { AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber) }
+    }
+
+    /// Whether a producer of this epoch has an open transaction.
+    pub fn has_transaction(&self, producer: ProducerIdAndEpoch) -> bool {
+        self.get(producer.id).is_some_and(|known| known.epoch == producer.epoch && known.current_transaction_first_offset.is_some())
+    }
+
+    /// Why a marker must not be appended (ProducerAppendInfo.appendEndTxnMarker). Each transaction ends in an epoch of its own, so `strict`
+    /// refuses a marker that comes too late and would end the next one (KIP-1228).
+    pub fn refuses_marker(&self, producer: ProducerIdAndEpoch, coordinator_epoch: i32, strict: bool) -> Option<ErrorCode> {
+        let known = self.get(producer.id)?;
+        let late = strict && producer.epoch == known.epoch && known.current_transaction_first_offset.is_some();
+        if producer.epoch < known.epoch || late {
+            return Some(ErrorCode::InvalidProducerEpoch);
+        }
+        (coordinator_epoch < known.coordinator_epoch).then_some(ErrorCode::TransactionCoordinatorFenced)
+    }
+
+    /// The start of the first transaction that is open, or whose marker is not below the high watermark.
+    pub fn first_unstable_offset(&self, high_watermark: i64) -> Option<i64> {
+        let ended = self.ended.iter().rev().take_while(|ended| ended.last_offset >= high_watermark).map(|ended| ended.first_offset);
+        ended.chain(self.open.first().copied()).min()
+    }
+
+    /// The aborted transactions that overlap these offsets: each producer id with its first offset (LogSegment.collectAbortedTxns).
+    pub fn aborted(&self, from: i64, to: i64) -> Vec<(i64, i64)> {
+        let first = self.aborted.partition_point(|ended| ended.last_offset < from);
+        let overlapping = self.aborted[first..].iter().filter(|ended| ended.first_offset < to);
+        overlapping.map(|ended| (ended.producer_id, ended.first_offset)).collect()
+    }
+
+    /// Forgets which transactions ended below the high watermark.
+    pub fn note_high_watermark(&mut self, high_watermark: i64) {
+        if self.ended.first().is_some_and(|ended| ended.last_offset < high_watermark) {
+            self.ended.retain(|ended| ended.last_offset >= high_watermark);
+        }
+    }
+
+    /// Takes note of a batch that the log holds, without checking it.
+    pub fn replay(&mut self, batch: &RecordBatch) {
+        if batch.producer_id == NO_PRODUCER_ID {
+            return;
+        }
+        let timestamp_ms = batch.max_timestamp_ms();
+        let state = self.producers.entry(batch.producer_id).or_insert_with(|| ProducerState {
+            epoch: batch.producer_epoch,
+            batches: VecDeque::new(),
+            last_offset: batch.last_offset,
+            last_timestamp_ms: i64::MIN,
+            current_transaction_first_offset: None,
+            coordinator_epoch: -1,
+        });
+        if state.epoch != batch.producer_epoch {
+            state.epoch = batch.producer_epoch;
+            state.batches.clear();
+        }
+        state.last_offset = batch.last_offset;
+        state.last_timestamp_ms = timestamp_ms.unwrap_or(state.last_timestamp_ms);
+        match batch.kind {
+            BatchKind::Commit | BatchKind::Abort => {
+                if let Some((_, marker)) = batch.records.simulated().first() {
+                    state.coordinator_epoch = marker.coordinator_epoch();
+                }
+                if let Some(first_offset) = state.current_transaction_first_offset.take() {
+                    let ended = Ended { producer_id: batch.producer_id, first_offset, last_offset: batch.last_offset };
+                    self.open.retain(|offset| *offset != first_offset);
+                    self.ended.push(ended);
+                    if batch.kind == BatchKind::Abort {
+                        self.aborted.push(ended);
+                    }
+                }
+                return;
+            }
+            BatchKind::Transactional if state.current_transaction_first_offset.is_none() => {
+                state.current_transaction_first_offset = Some(batch.base_offset);
+                self.open.push(batch.base_offset);
+            }
+            BatchKind::Transactional | BatchKind::Data => {}
+        }
+        if batch.base_sequence < 0 {
+            return;
+        }
+        if state.batches.len() == NUM_BATCHES_TO_RETAIN {
+            state.batches.pop_front();
+        }
+        state.batches.push_back(BatchMetadata {
+            first_sequence: batch.base_sequence,
+            last_sequence: batch.last_sequence(),
+            base_offset: batch.base_offset,
+            last_offset: batch.last_offset,
+        });
+    }
+
+    /// Forgets what a snapshot doesn't have: all batches of a producer but the last (ProducerStateManager.writeSnapshot).
+    pub fn keep_last_batches(&mut self) {
+        for (_, state) in self.producers.iter_mut() {
+            state.batches.drain(..state.batches.len().saturating_sub(1));
+        }
+    }
+
+    /// Forgets producers that wrote nothing for this long, unless they have an open transaction.
+    pub fn expire(&mut self, now_ms: i64, producer_id_expiration_ms: i64) {
+        self.producers.retain(|_, state| {
+            state.current_transaction_first_offset.is_some() || now_ms.saturating_sub(state.last_timestamp_ms) < producer_id_expiration_ms
+        });
+    }
+}

@@ -1,0 +1,63 @@
+//! Kafka's own segments of a log, which decide what is flushed, deleted and compacted (LogSegment).
+
+use super::Log;
+use crate::record::RecordBatch;
+use serde::{Deserialize, Serialize};
+
+/// What a log needs to know of a segment. Its records are stored elsewhere.
+#[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
+pub(super) struct Segment {
+    pub(super) base_offset: i64,
+    pub(super) bytes: i64,
+    first_timestamp_ms: Option<i64>,
+    pub(super) largest_timestamp_ms: i64,
+}
+
+impl Segment {
+    pub(super) fn starting_at(base_offset: i64) -> Segment {
+        Segment { base_offset, ..Segment::default() }
+    }
+
+    pub(super) fn add(&mut self, batch: &RecordBatch) {
+        let timestamp_ms = largest_timestamp_ms(batch);
+        self.bytes += i64::from(batch.size_bytes());
+        self.first_timestamp_ms.get_or_insert(timestamp_ms);
+        self.largest_timestamp_ms = self.largest_timestamp_ms.max(timestamp_ms);
+    }
+
+    /// Whether this batch belongs into the next segment (LogSegment.shouldRoll).
+    pub(super) fn is_full_for(&self, batch: &RecordBatch, segment_bytes: i64, segment_ms: i64) -> bool {
+        let is_old = self.first_timestamp_ms.is_some_and(|first| largest_timestamp_ms(batch) - first > segment_ms);
+        is_old || self.bytes > 0 && self.bytes + i64::from(batch.size_bytes()) > segment_bytes
+    }
+}
+
+fn largest_timestamp_ms(batch: &RecordBatch) -> i64 {
+    batch.max_timestamp_ms().unwrap_or(0)
+}
+
+impl Log {
+    /// All segments, the oldest first. The last one is active.
+    pub(super) fn segments(&self) -> impl Iterator<Item = &Segment> {
+        self.closed.iter().chain([&self.active_segment])
+    }
+
+    /// The first offset that is still on the disk. After DeleteRecords the log can start later.
+    pub fn first_offset(&self) -> i64 {
+        self.segments().next().map_or(0, |segment| segment.base_offset)
+    }
+
+    /// Flushes the active segment and begins the next one (UnifiedLog.roll).
+    pub(super) fn roll(&mut self) {
+        self.flush();
+        let next = Segment::starting_at(self.end_offset);
+        self.closed.push(std::mem::replace(&mut self.active_segment, next));
+    }
+
+    /// Describes the segment from `base_offset` to `end` anew, after its records changed.
+    pub(super) fn measure(&self, base_offset: i64, end: i64) -> Segment {
+        let mut segment = Segment::starting_at(base_offset);
+        self.batches(base_offset, end).for_each(|batch| segment.add(batch));
+        segment
+    }
+}

@@ -1,0 +1,96 @@
+//! The nodes that Kafka keeps in ZooKeeper, and the writes that change them (ZkData).
+//!
+//! `/brokers/topics`, the partition states below it, `/config` and `/brokers/ids` are a [`MetadataImage`], so a cluster's true state is
+//! found in the same place in both modes. A partition epoch is the version of the partition's state node.
+
+use super::registration::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
+use super::{BrokerRegistration, ConfigResource, MetadataImage, TopicImage};
+use crate::record::{Topic, TopicId, TopicPartition};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The epochs of a partition whose state node doesn't exist yet.
+pub const NO_STATE: i32 = -1;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum ZkWrite {
+    /// `/brokers/topics/T`: a new topic, or more partitions; they have no state yet.
+    Topic { topic: Topic, id: TopicId, assignments: Vec<Vec<i32>> },
+    /// `/brokers/topics/T`: the assignment of one partition.
+    Assignment { partition: TopicPartition, replicas: Vec<i32>, adding: Vec<i32>, removing: Vec<i32> },
+    /// `/brokers/topics/T/partitions/P/state`, only if it has this version; [`NO_STATE`] creates it.
+    State { partition: TopicPartition, version: i32, leader: i32, leader_epoch: i32, isr: Vec<i32>, recovery: LeaderRecoveryState },
+    /// `/admin/delete_topics/T`.
+    DeleteTopic { topic: Topic },
+    /// Deletes all nodes of a topic.
+    RemoveTopic { topic: Topic },
+    /// `/config/topics/T` or `/config/brokers/N`, with a notification in `/config/changes`.
+    Config { resource: ConfigResource, name: Rc<str>, value: Option<Rc<str>> },
+    /// Deletes the notifications in `/log_dir_event_notification`.
+    ForgetLogDirs,
+    /// `/latest_producer_id_block`.
+    ProducerIds { next: i64 },
+}
+
+impl ZkWrite {
+    /// Whether the node still has the expected version.
+    pub fn fits(&self, image: &MetadataImage) -> bool {
+        match self {
+            ZkWrite::State { partition, version, .. } => image.partition(partition).is_none_or(|p| p.partition_epoch == *version),
+            _ => true,
+        }
+    }
+
+    pub fn apply(&self, image: &mut MetadataImage) {
+        image.end_offset += 1;
+        match self {
+            ZkWrite::Topic { topic, id, assignments } => {
+                let t = image.topics.entry(topic.clone()).or_insert_with(|| TopicImage { id: *id, partitions: Vec::new() });
+                for replicas in assignments.iter().skip(t.partitions.len()) {
+                    t.partitions.push(Rc::new(PartitionRegistration {
+                        replicas: replicas.clone(),
+                        leader: NO_LEADER,
+                        leader_epoch: NO_STATE,
+                        partition_epoch: NO_STATE,
+                        ..PartitionRegistration::default()
+                    }));
+                }
+            }
+            ZkWrite::Assignment { partition, replicas, adding, removing } => {
+                if let Some(slot) = slot(image, partition) {
+                    let p = Rc::make_mut(slot);
+                    p.replicas.clone_from(replicas);
+                    p.adding_replicas.clone_from(adding);
+                    p.removing_replicas.clone_from(removing);
+                }
+            }
+            ZkWrite::State { partition, version, leader, leader_epoch, isr, recovery } => {
+                if let Some(slot) = slot(image, partition) {
+                    let p = Rc::make_mut(slot);
+                    p.leader = *leader;
+                    p.leader_epoch = *leader_epoch;
+                    p.isr.clone_from(isr);
+                    p.leader_recovery_state = *recovery;
+                    p.partition_epoch = version + 1;
+                }
+            }
+            ZkWrite::DeleteTopic { .. } | ZkWrite::ForgetLogDirs => {}
+            ZkWrite::RemoveTopic { topic } => {
+                image.topics.remove(topic);
+                image.forget_configs(topic);
+            }
+            ZkWrite::Config { resource, name, value } => image.set_config(resource, name, value.as_ref()),
+            ZkWrite::ProducerIds { next } => image.next_producer_id = *next,
+        }
+    }
+}
+
+fn slot<'a>(image: &'a mut MetadataImage, partition: &TopicPartition) -> Option<&'a mut Rc<PartitionRegistration>> {
+    let index = usize::try_from(partition.partition).ok()?;
+    image.topics.get_mut(&partition.topic)?.partitions.get_mut(index)
+}
+
+/// A broker as `/brokers/ids` describes it: whoever has a node there is alive.
+pub fn registration(session: u64, epoch: i64, rack: Option<Rc<str>>) -> BrokerRegistration {
+    BrokerRegistration { incarnation: session, epoch, rack, fenced: false, in_controlled_shutdown: false, directories: Rc::from([]) }
+}

@@ -1,0 +1,280 @@
+//! The requests and responses between the members of a classic group and their coordinator.
+
+use super::Api;
+use crate::errors::ErrorCode;
+use crate::record::TopicPartition;
+use crate::record::coordinator::{CommittedOffset, Opaque, ProducerIdAndEpoch};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// A member as the group's leader sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct JoinedMember {
+    pub member_id: Rc<str>,
+    /// Only static members have one.
+    pub instance_id: Option<Rc<str>>,
+    pub subscription: Opaque,
+}
+
+/// A member that joins or rejoins a group of the classic protocol.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct JoinGroup {
+    pub group: Rc<str>,
+    /// Empty until the coordinator has assigned one.
+    pub member_id: Rc<str>,
+    /// Only static members have one.
+    pub instance_id: Option<Rc<str>>,
+    pub client_id: Rc<str>,
+    pub session_timeout_ms: i32,
+    pub rebalance_timeout_ms: i32,
+    pub protocol_type: Rc<str>,
+    /// The assignors, the preferred one first, each with the member's subscription.
+    pub protocols: Vec<(Rc<str>, Opaque)>,
+    /// The version of the request tells what the client understands.
+    pub version: i16,
+}
+
+impl JoinGroup {
+    /// The version that the simulation's own clients send.
+    pub const LATEST: i16 = 9;
+
+    /// Whether a dynamic member gets its id first, and joins with a second request (JoinGroupRequest.requiresKnownMemberId).
+    pub fn asks_twice(&self) -> bool {
+        self.version >= 4 && self.instance_id.is_none()
+    }
+
+    /// Whether a leader can be told that the assignment stays as it is (JoinGroupRequest.supportsSkippingAssignment).
+    pub fn can_skip_assignment(&self) -> bool {
+        self.version >= 9
+    }
+}
+
+/// A member that leaves. A static one can be named by its instance id alone.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LeavingMember {
+    pub member_id: Rc<str>,
+    pub instance_id: Option<Rc<str>>,
+}
+
+/// An offset to commit.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct OffsetAndMetadata {
+    /// The next offset to read.
+    pub offset: i64,
+    /// The epoch of the last record read, or -1.
+    pub leader_epoch: i32,
+    /// What the application notes with it.
+    pub metadata: Option<Rc<str>>,
+}
+
+impl OffsetAndMetadata {
+    pub fn new(offset: i64, leader_epoch: i32) -> OffsetAndMetadata {
+        OffsetAndMetadata { offset, leader_epoch, metadata: None }
+    }
+}
+
+/// A heartbeat of the consumer protocol (KIP-848). It leaves out what hasn't changed since the last one.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ConsumerGroupHeartbeat {
+    pub group: Rc<str>,
+    /// Chosen by the member.
+    pub member_id: Rc<str>,
+    /// 0 to join, -1 to leave, -2 for a static member that will be back.
+    pub epoch: i32,
+    /// Only static members have one.
+    pub instance_id: Option<Rc<str>>,
+    pub client_id: Rc<str>,
+    pub rebalance_timeout_ms: Option<i32>,
+    /// The subscribed topics, in ascending order, with those that match the regular expression.
+    pub topics: Option<Vec<Rc<str>>>,
+    /// The member's regular expression, or an empty one. Whoever serves stock clients finds the topics that match it.
+    pub regex: Option<Rc<str>>,
+    /// `group.remote.assignor`.
+    pub assignor: Option<Rc<str>>,
+    /// The partitions that it has.
+    pub owned: Option<Vec<TopicPartition>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum GroupRequest {
+    /// Asks which broker coordinates the group.
+    FindCoordinator { group: Rc<str> },
+    /// Joins or rejoins.
+    JoinGroup(JoinGroup),
+    /// Asks for the assignment; the group's leader also sends it. Since version 5, members name the type and the assignor they count on.
+    SyncGroup {
+        group: Rc<str>,
+        generation: i32,
+        member_id: Rc<str>,
+        instance_id: Option<Rc<str>>,
+        protocol_type: Option<Rc<str>>,
+        protocol: Option<Rc<str>>,
+        assignments: Vec<(Rc<str>, Opaque)>,
+    },
+    /// Keeps the session alive.
+    Heartbeat { group: Rc<str>, generation: i32, member_id: Rc<str>, instance_id: Option<Rc<str>> },
+    /// Joins, reports to and leaves a group with the consumer protocol.
+    ConsumerGroupHeartbeat(Box<ConsumerGroupHeartbeat>),
+    /// Takes members out of the group.
+    LeaveGroup { group: Rc<str>, members: Vec<LeavingMember> },
+    /// Commits offsets. Consumers outside a group send generation -1 and no member id.
+    OffsetCommit {
+        group: Rc<str>,
+        generation: i32,
+        member_id: Rc<str>,
+        instance_id: Option<Rc<str>>,
+        /// How long to keep the offsets, which clients could choose before version 5.
+        retention_ms: Option<i64>,
+        offsets: Vec<(TopicPartition, OffsetAndMetadata)>,
+    },
+    /// Commits offsets together with a transaction, on behalf of a member of this generation, or of nobody (-1).
+    TxnOffsetCommit {
+        id: Rc<str>,
+        producer: ProducerIdAndEpoch,
+        group: Rc<str>,
+        generation: i32,
+        member_id: Rc<str>,
+        instance_id: Option<Rc<str>>,
+        /// Whether the coordinator adds its partition to the transaction. Before version 5, the producer has done so (AddOffsetsToTxn).
+        adds_partition: bool,
+        offsets: Vec<(TopicPartition, OffsetAndMetadata)>,
+    },
+    /// Asks for committed offsets, or with no partitions for all. Members of the consumer protocol send their id and epoch. Without
+    /// `require_stable`, offsets count that an open transaction may still change (KIP-447).
+    OffsetFetch { group: Rc<str>, member: Option<(Rc<str>, i32)>, require_stable: bool, partitions: Option<Vec<TopicPartition>> },
+    /// Deletes committed offsets.
+    OffsetDelete { group: Rc<str>, partitions: Vec<TopicPartition> },
+    /// Deletes a group without members.
+    DeleteGroup { group: Rc<str> },
+}
+
+impl GroupRequest {
+    /// The API that the request belongs to.
+    pub fn api(&self) -> Api {
+        match self {
+            GroupRequest::FindCoordinator { .. } => Api::FindCoordinator,
+            GroupRequest::JoinGroup(_) => Api::JoinGroup,
+            GroupRequest::SyncGroup { .. } => Api::SyncGroup,
+            GroupRequest::Heartbeat { .. } => Api::Heartbeat,
+            GroupRequest::ConsumerGroupHeartbeat(_) => Api::ConsumerGroupHeartbeat,
+            GroupRequest::LeaveGroup { .. } => Api::LeaveGroup,
+            GroupRequest::OffsetCommit { .. } => Api::OffsetCommit,
+            GroupRequest::TxnOffsetCommit { .. } => Api::TxnOffsetCommit,
+            GroupRequest::OffsetFetch { .. } => Api::OffsetFetch,
+            GroupRequest::OffsetDelete { .. } => Api::OffsetDelete,
+            GroupRequest::DeleteGroup { .. } => Api::DeleteGroups,
+        }
+    }
+
+    /// The group whose coordinator gets it; `None` if that is still to be found.
+    pub fn group(&self) -> Option<&Rc<str>> {
+        match self {
+            GroupRequest::FindCoordinator { .. } => None,
+            GroupRequest::ConsumerGroupHeartbeat(heartbeat) => Some(&heartbeat.group),
+            GroupRequest::JoinGroup(join) => Some(&join.group),
+            GroupRequest::SyncGroup { group, .. }
+            | GroupRequest::Heartbeat { group, .. }
+            | GroupRequest::LeaveGroup { group, .. }
+            | GroupRequest::OffsetCommit { group, .. }
+            | GroupRequest::TxnOffsetCommit { group, .. }
+            | GroupRequest::OffsetFetch { group, .. }
+            | GroupRequest::OffsetDelete { group, .. }
+            | GroupRequest::DeleteGroup { group } => Some(group),
+        }
+    }
+}
+
+impl GroupResponse {
+    /// The same response, which only tells of an error now.
+    pub fn with_error(&self, error: ErrorCode) -> GroupResponse {
+        match self {
+            GroupResponse::ConsumerGroupHeartbeat { .. } => {
+                GroupResponse::ConsumerGroupHeartbeat { error, epoch: -1, heartbeat_interval_ms: 0, assignment: None }
+            }
+            GroupResponse::JoinGroup { member_id, .. } => GroupResponse::JoinGroup {
+                error,
+                generation: -1,
+                protocol: None,
+                leader: "".into(),
+                member_id: member_id.clone(),
+                skip_assignment: false,
+                members: Vec::new(),
+            },
+            GroupResponse::LeaveGroup { .. } => GroupResponse::LeaveGroup { error, members: Vec::new() },
+            GroupResponse::OffsetDelete { .. } => GroupResponse::OffsetDelete { error, partitions: Vec::new() },
+            other => other.clone(),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum GroupResponse {
+    /// The coordinator, or -1 with an error.
+    FindCoordinator {
+        error: ErrorCode,
+        broker: i32,
+    },
+    /// The new generation; only the leader gets `members`.
+    JoinGroup {
+        error: ErrorCode,
+        generation: i32,
+        protocol: Option<Rc<str>>,
+        leader: Rc<str>,
+        member_id: Rc<str>,
+        skip_assignment: bool,
+        members: Vec<JoinedMember>,
+    },
+    /// The member's assignment.
+    SyncGroup {
+        error: ErrorCode,
+        assignment: Opaque,
+    },
+    /// Whether the member may carry on as it is.
+    Heartbeat {
+        error: ErrorCode,
+    },
+    /// The member's epoch, or an error; `assignment` is `None` if it hasn't changed.
+    ConsumerGroupHeartbeat {
+        error: ErrorCode,
+        epoch: i32,
+        heartbeat_interval_ms: i32,
+        assignment: Option<Vec<TopicPartition>>,
+    },
+    /// Whether each member has left.
+    LeaveGroup {
+        error: ErrorCode,
+        members: Vec<(LeavingMember, ErrorCode)>,
+    },
+    /// The outcome for each partition.
+    OffsetCommit(Vec<(TopicPartition, ErrorCode)>),
+    /// The committed offsets; `None` where there is none.
+    OffsetFetch {
+        error: ErrorCode,
+        offsets: Vec<(TopicPartition, Result<Option<CommittedOffset>, ErrorCode>)>,
+    },
+    /// The outcome for each partition.
+    OffsetDelete {
+        error: ErrorCode,
+        partitions: Vec<(TopicPartition, ErrorCode)>,
+    },
+    DeleteGroup {
+        error: ErrorCode,
+    },
+}
+
+impl GroupResponse {
+    pub(super) fn answers(&self, request: &GroupRequest) -> bool {
+        match self {
+            GroupResponse::FindCoordinator { .. } => matches!(request, GroupRequest::FindCoordinator { .. }),
+            GroupResponse::JoinGroup { .. } => matches!(request, GroupRequest::JoinGroup { .. }),
+            GroupResponse::SyncGroup { .. } => matches!(request, GroupRequest::SyncGroup { .. }),
+            GroupResponse::Heartbeat { .. } => matches!(request, GroupRequest::Heartbeat { .. }),
+            GroupResponse::ConsumerGroupHeartbeat { .. } => matches!(request, GroupRequest::ConsumerGroupHeartbeat { .. }),
+            GroupResponse::LeaveGroup { .. } => matches!(request, GroupRequest::LeaveGroup { .. }),
+            GroupResponse::OffsetFetch { .. } => matches!(request, GroupRequest::OffsetFetch { .. }),
+            GroupResponse::OffsetDelete { .. } => matches!(request, GroupRequest::OffsetDelete { .. }),
+            GroupResponse::DeleteGroup { .. } => matches!(request, GroupRequest::DeleteGroup { .. }),
+            GroupResponse::OffsetCommit(_) => matches!(request, GroupRequest::OffsetCommit { .. } | GroupRequest::TxnOffsetCommit { .. }),
+        }
+    }
+}

@@ -1,0 +1,630 @@
+//! The requests and responses between nodes, reduced to what the simulation acts on. Nodes know nothing else about each other.
+
+mod api;
+pub mod group;
+pub mod share;
+pub mod subscription;
+pub mod transaction;
+pub mod zk;
+
+pub use api::Api;
+
+use crate::config::{ConfigError, Configs};
+use crate::errors::ErrorCode;
+use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
+use crate::metadata::{ConfigResource, MetadataBatch};
+use crate::record::{self, DirectoryId, RecordBatch, Topic, TopicId, TopicPartition};
+use crate::sim::{Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+use transaction::TransactionRequest;
+
+/// How a call ended without a response (NetworkClient).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Broken {
+    /// No connection could be made, so the request was never sent. It is safe to try again.
+    Unreachable,
+    /// The connection closed after the request was sent: NETWORK_EXCEPTION. Nobody knows whether it took effect.
+    Disconnected,
+    /// A request on the connection timed out: REQUEST_TIMED_OUT. Nobody knows whether it took effect.
+    TimedOut,
+}
+
+pub type PartitionError = (TopicPartition, ErrorCode);
+
+/// How far a fetch may read (FetchIsolation).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Isolation {
+    /// Followers: up to the log end.
+    LogEnd,
+    /// `read_uncommitted`: up to the high watermark.
+    HighWatermark,
+    /// `read_committed`: up to the last stable offset.
+    LastStable,
+}
+
+/// A broker with its epoch, which tells its present registration from earlier ones (KIP-903).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct BrokerEpoch {
+    pub id: i32,
+    /// -1 if it isn't known.
+    pub epoch: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FetchPartition {
+    pub partition: TopicPartition,
+    pub topic_id: TopicId,
+    /// The fetcher's own leader epoch, or -1.
+    pub current_leader_epoch: i32,
+    pub fetch_offset: i64,
+    /// The epoch of the fetcher's last record; -1 for consumers, and if there is none.
+    pub last_fetched_epoch: i32,
+    /// The start of the fetcher's own log; -1 for consumers.
+    pub log_start_offset: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FetchRequest {
+    /// The follower; `None` for a consumer.
+    pub replica: Option<BrokerEpoch>,
+    /// How long the leader may wait for data.
+    pub max_wait: Micros,
+    /// How many bytes the leader waits for.
+    pub min_bytes: i32,
+    /// The limit for the whole response.
+    pub max_bytes: i32,
+    /// The limit for each partition.
+    pub partition_max_bytes: i32,
+    pub isolation: Isolation,
+    /// A consumer's `client.rack` (KIP-392).
+    pub rack: Option<Rc<str>>,
+    /// 0 begins a fetch session. Later requests go on with it, and name only what has changed (KIP-227).
+    pub session_epoch: i32,
+    pub partitions: Vec<FetchPartition>,
+    /// Partitions of the session that are no longer fetched.
+    pub forgotten: Vec<TopicPartition>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FetchedPartition {
+    pub partition: TopicPartition,
+    pub error: ErrorCode,
+    /// The leader's high watermark before this fetch advanced it (ReplicaManager.readFromLog); -1 with an error.
+    pub high_watermark: i64,
+    pub last_stable_offset: i64,
+    /// The start of the leader's log.
+    pub log_start_offset: i64,
+    /// The epoch and end offset where the fetcher's log diverges from the leader's (KIP-595).
+    pub diverging: Option<(i32, i64)>,
+    /// With `read_committed`, the aborted transactions among the batches: each producer id with its first offset.
+    pub aborted: Vec<(i64, i64)>,
+    /// The replica that the consumer should fetch from instead (KIP-392).
+    pub preferred_read_replica: Option<i32>,
+    pub batches: Vec<Rc<RecordBatch>>,
+}
+
+/// Which offset a ListOffsets request looks for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum OffsetQuery {
+    /// The log start offset.
+    Earliest,
+    /// The high watermark, or with `read_committed` the last stable offset.
+    Latest,
+    /// The first record at or after this time, in milliseconds.
+    At(i64),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct BrokerInfo {
+    pub id: i32,
+    pub rack: Option<Rc<str>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PartitionMetadata {
+    /// LEADER_NOT_AVAILABLE if there is no leader.
+    pub error: ErrorCode,
+    pub partition: i32,
+    /// -1 if there is none.
+    pub leader: i32,
+    pub leader_epoch: i32,
+    pub replicas: Vec<i32>,
+    pub isr: Vec<i32>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct TopicMetadata {
+    pub error: ErrorCode,
+    pub topic: Topic,
+    pub topic_id: TopicId,
+    /// In ascending order.
+    pub partitions: Vec<PartitionMetadata>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct MetadataResponse {
+    /// The live brokers, as far as the responding broker knows.
+    pub brokers: Vec<BrokerInfo>,
+    /// The controller of a ZooKeeper cluster, or -1.
+    pub controller: i32,
+    /// The topics that were asked for.
+    pub topics: Vec<TopicMetadata>,
+}
+
+/// Where the replicas of a new topic go.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Placement {
+    /// By the controller's own choice.
+    Automatic { partitions: i32, replication_factor: i16 },
+    /// On these brokers, partition by partition.
+    Manual(Vec<Vec<i32>>),
+    /// As the partitions of another cluster are: leaders, ISRs and all. No request of Kafka's can do this.
+    Existing(Vec<PartitionRegistration>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct CreatableTopic {
+    pub topic: Topic,
+    pub placement: Placement,
+    pub configs: Configs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum ElectionType {
+    /// Elect the first assigned replica.
+    Preferred,
+    /// Accept a leader outside the ISR if nobody else can lead.
+    Unclean,
+}
+
+/// An ISR change that a leader proposes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct AlterPartitionItem {
+    pub partition: TopicPartition,
+    pub topic_id: TopicId,
+    pub leader_epoch: i32,
+    pub partition_epoch: i32,
+    pub new_isr: Vec<BrokerEpoch>,
+}
+
+/// The controller's answer to a proposed ISR change: the partition's present state.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct AlteredPartition {
+    pub partition: TopicPartition,
+    pub error: ErrorCode,
+    pub leader: i32,
+    pub leader_epoch: i32,
+    pub isr: Vec<i32>,
+    pub partition_epoch: i32,
+}
+
+impl AlteredPartition {
+    /// `is` is the present state, or `None` if there is no such partition.
+    pub fn new(partition: &TopicPartition, error: ErrorCode, is: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
+        AlteredPartition {
+            partition: partition.clone(),
+            error,
+            leader: is.map_or(NO_LEADER, |r| r.leader),
+            leader_epoch: is.map_or(-1, |r| r.leader_epoch),
+            isr: is.map(|r| r.isr.clone()).unwrap_or_default(),
+            partition_epoch: is.map_or(-1, |r| r.partition_epoch),
+        }
+    }
+}
+
+/// Who leads the controllers' quorum, as far as a node knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct QuorumLeader {
+    pub epoch: i32,
+    pub leader: Option<i32>,
+}
+
+/// A fetch of the metadata log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FetchMetadata {
+    /// The voter or the broker that fetches.
+    pub replica: i32,
+    /// The quorum's epoch as far as the fetcher knows, or -1.
+    pub epoch: i32,
+    pub offset: i64,
+    /// The epoch of the fetcher's last record; -1 for brokers, which hold only committed records.
+    pub last_fetched_epoch: i32,
+    /// The high watermark as far as the fetcher knows.
+    pub high_watermark: i64,
+    /// How long the leader may wait for new records.
+    pub max_wait: Micros,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FetchedMetadata {
+    pub error: ErrorCode,
+    pub quorum: QuorumLeader,
+    /// -1 with an error.
+    pub high_watermark: i64,
+    /// The epoch and end offset where the fetcher's log diverges from the leader's.
+    pub diverging: Option<(i32, i64)>,
+    pub batches: Vec<MetadataBatch>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct BrokerRegistrationRequest {
+    pub broker: i32,
+    /// Identifies the process that registers.
+    pub incarnation: u64,
+    pub rack: Option<Rc<str>>,
+    /// The broker epoch of the last clean shutdown, or -1 (KIP-966).
+    pub previous_epoch: i64,
+    /// The log directories that are online.
+    pub directories: Rc<[DirectoryId]>,
+}
+
+/// Everything that one node can ask of another. Large, rare contents are boxed, since every request is as large as the largest.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Request {
+    /// Asks for brokers and topics; with no topics, for the brokers alone.
+    Metadata { topics: Vec<Topic>, allow_auto_topic_creation: bool },
+    /// Asks what the broker knows. Whoever serves stock clients reads that from the broker's state when the response comes.
+    Inquiry(Inquiry),
+    /// Writes batches; `acks` is -1 (all), 0 or 1. Only transactions have an id.
+    Produce {
+        transactional_id: Option<Rc<str>>,
+        /// Whether leaders add the partitions to the transaction. Before version 12, the producer has done so (KIP-890).
+        adds_partitions: bool,
+        acks: i16,
+        timeout: Micros,
+        /// The topics as the client knows them: one that was created again is another topic (KIP-516).
+        topic_ids: SortedMap<Topic, TopicId>,
+        #[serde(with = "record::recorded")]
+        batches: Vec<(TopicPartition, RecordBatch)>,
+    },
+    /// Reads records.
+    Fetch(FetchRequest),
+    /// Looks up offsets; each partition comes with the client's leader epoch, or -1.
+    ListOffsets { isolation: Isolation, partitions: Vec<(TopicPartition, i32, OffsetQuery)> },
+    /// Asks where an epoch ends; each partition comes with the client's leader epoch and the epoch in question.
+    OffsetForLeaderEpoch { partitions: Vec<(TopicPartition, i32, i32)> },
+    /// Asks for a producer id.
+    InitProducerId,
+    /// Concerns a consumer group.
+    Group(group::GroupRequest),
+    /// Concerns a transaction.
+    Transaction(transaction::TransactionRequest),
+    /// Concerns a share group.
+    Share(share::ShareRequest),
+    /// Comes from an administrator; brokers forward it to the controller.
+    Admin(AdminRequest),
+    /// Registers a broker with the controller.
+    BrokerRegistration(BrokerRegistrationRequest),
+    /// Shows that a broker is alive, and asks for it to be fenced, unfenced or stopped.
+    BrokerHeartbeat {
+        broker: BrokerEpoch,
+        metadata_offset: i64,
+        want_fence: bool,
+        want_shut_down: bool,
+        offline_directories: Vec<DirectoryId>,
+    },
+    /// Proposes ISR changes to the controller.
+    AlterPartition { broker: BrokerEpoch, changes: Vec<AlterPartitionItem> },
+    /// Reports which log directory holds each replica (KIP-858).
+    AssignReplicasToDirs { broker: BrokerEpoch, replicas: Vec<(TopicPartition, TopicId, DirectoryId)> },
+    /// Fetches `__cluster_metadata`, for a voter or for an observing broker.
+    FetchMetadata(FetchMetadata),
+    /// Asks for a vote; with `pre_vote`, whether the candidate would win, without starting a new epoch (KIP-996).
+    Vote { epoch: i32, candidate: i32, last_epoch: i32, end_offset: i64, pre_vote: bool },
+    /// Announces the quorum's new leader.
+    BeginQuorumEpoch { epoch: i32, leader: i32 },
+    /// Announces that the quorum's leader resigns; `successors` are the voters that should follow it, the best first.
+    EndQuorumEpoch { epoch: i32, leader: i32, successors: Vec<i32> },
+    /// Asks the controller for a block of producer ids.
+    AllocateProducerIds { broker: BrokerEpoch },
+    /// Goes to ZooKeeper.
+    Zk(zk::ZkRequest),
+    /// Comes from the controller of a ZooKeeper cluster.
+    Control(zk::ControlRequest),
+    /// Asks the controller of a ZooKeeper cluster to move the leaders away from a broker that wants to stop.
+    ControlledShutdown { broker: BrokerEpoch },
+}
+
+/// Questions of stock clients that no simulated client has. They change nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Inquiry {
+    ApiVersions,
+    DescribeCluster,
+    DescribeConfigs,
+    DescribeGroups,
+    DescribeLogDirs,
+    DescribeProducers,
+    DescribeQuorum,
+    DescribeTopicPartitions,
+    DescribeTransactions,
+    ListGroups,
+    ListPartitionReassignments,
+    ListTransactions,
+    /// Anything else, which is not simulated and answered with an error.
+    Other,
+}
+
+impl Inquiry {
+    /// The API that the request belongs to.
+    pub fn api(self) -> Api {
+        match self {
+            Inquiry::ApiVersions => Api::ApiVersions,
+            Inquiry::DescribeCluster => Api::DescribeCluster,
+            Inquiry::DescribeConfigs => Api::DescribeConfigs,
+            Inquiry::DescribeGroups => Api::DescribeGroups,
+            Inquiry::DescribeLogDirs => Api::DescribeLogDirs,
+            Inquiry::DescribeProducers => Api::DescribeProducers,
+            Inquiry::DescribeQuorum => Api::DescribeQuorum,
+            Inquiry::DescribeTopicPartitions => Api::DescribeTopicPartitions,
+            Inquiry::DescribeTransactions => Api::DescribeTransactions,
+            Inquiry::ListGroups => Api::ListGroups,
+            Inquiry::ListPartitionReassignments => Api::ListPartitionReassignments,
+            Inquiry::ListTransactions => Api::ListTransactions,
+            Inquiry::Other => Api::Other,
+        }
+    }
+}
+
+/// How a configuration changes (AlterConfigOp).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum AlterConfigOp {
+    Set(Rc<str>),
+    /// The default counts again.
+    Delete,
+    /// Adds items to a list.
+    Append(Rc<str>),
+    /// Takes items out of a list.
+    Subtract(Rc<str>),
+}
+
+/// What an administrator can ask for.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum AdminRequest {
+    /// Creates topics.
+    CreateTopics(Vec<CreatableTopic>),
+    /// Adds partitions; `count` is the new total. Without `replicas`, the controller chooses those of the new ones.
+    CreatePartitions { topic: Topic, count: i32, replicas: Option<Vec<Vec<i32>>> },
+    /// Deletes topics.
+    DeleteTopics(Vec<Topic>),
+    /// Removes the records before an offset; goes to the partition's leader.
+    DeleteRecords { partition: TopicPartition, offset: i64 },
+    /// Sets a committed offset; becomes an OffsetCommit to the group's coordinator.
+    AlterConsumerGroupOffsets { group: Rc<str>, partition: TopicPartition, offset: i64 },
+    /// Sets the start offset of a share group; goes to the group's coordinator.
+    AlterShareGroupOffsets { group: Rc<str>, partition: TopicPartition, offset: i64 },
+    /// Changes configurations.
+    AlterConfigs { resource: ConfigResource, configs: Vec<(Rc<str>, AlterConfigOp)> },
+    /// Elects a leader.
+    ElectLeaders { election: ElectionType, partition: TopicPartition },
+    /// Moves a partition to these replicas; `None` cancels a running reassignment.
+    AlterPartitionReassignments { partition: TopicPartition, replicas: Option<Vec<i32>> },
+    /// Removes a broker that is gone from the cluster.
+    UnregisterBroker { broker: i32 },
+    /// Asks whether a request would succeed (`validateOnly`).
+    Validate(Box<AdminRequest>),
+}
+
+/// Why an administrator's request was refused (ApiError).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Refused {
+    pub error: ErrorCode,
+    /// What Kafka says of it, if it says more than the error's name does.
+    pub message: Option<Rc<str>>,
+    /// The configuration that was wrong, if one was.
+    pub config: Option<Rc<ConfigError>>,
+}
+
+impl From<ErrorCode> for Refused {
+    fn from(error: ErrorCode) -> Refused {
+        Refused { error, message: None, config: None }
+    }
+}
+
+impl From<(ErrorCode, String)> for Refused {
+    fn from((error, message): (ErrorCode, String)) -> Refused {
+        Refused { error, message: Some(message.into()), config: None }
+    }
+}
+
+/// One partition of a Produce response (`PartitionProduceResponse`).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ProducedPartition {
+    pub partition: TopicPartition,
+    pub error: ErrorCode,
+    /// The offset of the batch's first record, or -1 with an error.
+    pub base_offset: i64,
+    /// Sent with NOT_LEADER_OR_FOLLOWER if the broker knows the leader (KIP-951).
+    pub current_leader: Option<LeaderIdAndEpoch>,
+}
+
+impl ProducedPartition {
+    /// The response for a batch that was not appended.
+    pub fn failed(partition: TopicPartition, error: ErrorCode) -> ProducedPartition {
+        ProducedPartition { partition, error, base_offset: -1, current_leader: None }
+    }
+}
+
+/// The leader of a partition, as a hint for a client that asked another broker (KIP-951).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LeaderIdAndEpoch {
+    pub leader_id: i32,
+    pub leader_epoch: i32,
+}
+
+/// One partition of a ListOffsets response (`ListOffsetsPartitionResponse`).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ListedOffset {
+    pub partition: TopicPartition,
+    pub error: ErrorCode,
+    /// -1 with an error, or if no record matches.
+    pub offset: i64,
+    /// The leader epoch of the offset, or -1 if it has none.
+    pub leader_epoch: i32,
+}
+
+impl ListedOffset {
+    /// The response for a partition that cannot be read.
+    pub fn failed(partition: TopicPartition, error: ErrorCode) -> ListedOffset {
+        ListedOffset { partition, error, offset: -1, leader_epoch: -1 }
+    }
+}
+
+/// Everything that a node can respond. Large, rare contents are boxed, since responses are moved more often than read.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Response {
+    /// Not from the peer: a request without a response (acks=0) was written to the socket.
+    Written,
+    /// The request failed as a whole.
+    Error(ErrorCode),
+    /// The brokers and the topics that were asked for.
+    Metadata(Box<MetadataResponse>),
+    /// The broker is there, and its state can be read.
+    Inquiry,
+    /// The outcome for each partition.
+    Produce(Vec<ProducedPartition>),
+    /// The records of each partition.
+    Fetch(Vec<FetchedPartition>),
+    /// The offset that was asked for in each partition.
+    ListOffsets(Vec<ListedOffset>),
+    /// For each partition the error, the epoch, and its end offset (both -1 if undefined).
+    OffsetForLeaderEpoch(Vec<(TopicPartition, ErrorCode, i32, i64)>),
+    /// A producer id and its epoch.
+    InitProducerId { error: ErrorCode, producer_id: i64, epoch: i16 },
+    /// Concerns a consumer group.
+    Group(Box<group::GroupResponse>),
+    /// Concerns a transaction.
+    Transaction(transaction::TransactionResponse),
+    /// Concerns a share group.
+    Share(Box<share::ShareResponse>),
+    /// An administrator's request succeeded.
+    Admin,
+    /// The controller refused an administrator's request.
+    Refused(Box<Refused>),
+    /// The epoch of the registered broker.
+    BrokerRegistration { epoch: i64 },
+    /// The broker's state as the controller sees it.
+    BrokerHeartbeat { is_caught_up: bool, is_fenced: bool, should_shut_down: bool },
+    /// The present state of each partition.
+    AlterPartition { partitions: Vec<AlteredPartition> },
+    /// The controller knows the directories.
+    AssignReplicasToDirs,
+    /// Records of the metadata log, and who leads the quorum.
+    FetchMetadata(Box<FetchedMetadata>),
+    /// Whether the vote was granted.
+    Vote { error: ErrorCode, quorum: QuorumLeader, granted: bool },
+    /// The voter knows the new leader.
+    BeginQuorumEpoch { error: ErrorCode, quorum: QuorumLeader },
+    /// The voter knows of the resignation.
+    EndQuorumEpoch { error: ErrorCode, quorum: QuorumLeader },
+    /// Comes from ZooKeeper.
+    Zk(Box<zk::ZkResponse>),
+    /// A broker carried out what the controller of a ZooKeeper cluster told it; with the outcome of each partition.
+    Control { error: ErrorCode, partitions: Vec<PartitionError> },
+    /// How many partitions the broker still leads.
+    ControlledShutdown { remaining: i32 },
+    /// A block of producer ids.
+    AllocateProducerIds { first: i64, count: i32 },
+}
+
+impl Request {
+    /// Whether a client can send it, and not only a node of the cluster.
+    pub fn is_from_client(&self) -> bool {
+        match self {
+            Request::Produce { batches, .. } => batches.iter().all(|(_, batch)| batch.is_as_sent()),
+            Request::Transaction(request) => !matches!(request, TransactionRequest::WriteMarkers(_)),
+            Request::Share(request) => request.is_from_client(),
+            Request::Admin(request) => request.is_from_client(),
+            Request::Metadata { .. }
+            | Request::Inquiry(_)
+            | Request::Fetch(_)
+            | Request::ListOffsets { .. }
+            | Request::OffsetForLeaderEpoch { .. }
+            | Request::InitProducerId
+            | Request::Group(_) => true,
+            _ => false,
+        }
+    }
+
+    /// The API that the request belongs to.
+    pub fn api(&self) -> Api {
+        match self {
+            Request::Metadata { .. } => Api::Metadata,
+            Request::Inquiry(inquiry) => inquiry.api(),
+            Request::Produce { .. } => Api::Produce,
+            Request::Fetch(_) | Request::FetchMetadata(_) => Api::Fetch,
+            Request::ListOffsets { .. } => Api::ListOffsets,
+            Request::OffsetForLeaderEpoch { .. } => Api::OffsetForLeaderEpoch,
+            Request::InitProducerId => Api::InitProducerId,
+            Request::Group(request) => request.api(),
+            Request::Transaction(request) => request.api(),
+            Request::Share(request) => request.api(),
+            Request::Admin(request) => request.api(),
+            Request::BrokerRegistration { .. } => Api::BrokerRegistration,
+            Request::BrokerHeartbeat { .. } => Api::BrokerHeartbeat,
+            Request::AlterPartition { .. } => Api::AlterPartition,
+            Request::AssignReplicasToDirs { .. } => Api::AssignReplicasToDirs,
+            Request::AllocateProducerIds { .. } => Api::AllocateProducerIds,
+            Request::Vote { .. } => Api::Vote,
+            Request::BeginQuorumEpoch { .. } => Api::BeginQuorumEpoch,
+            Request::EndQuorumEpoch { .. } => Api::EndQuorumEpoch,
+            Request::Zk(request) => request.api(),
+            Request::Control(request) => request.api(),
+            Request::ControlledShutdown { .. } => Api::ControlledShutdown,
+        }
+    }
+}
+
+impl Response {
+    /// Whether this response has the shape that a client expects for `request`. Requests between nodes are not checked, and give `false`.
+    pub fn answers(&self, request: &Request) -> bool {
+        match (request, self) {
+            (Request::Group(request), Response::Group(response)) => response.answers(request),
+            (Request::Transaction(request), Response::Transaction(response)) => response.answers(request),
+            (Request::Share(request), Response::Share(response)) => response.answers(request),
+            (Request::Metadata { .. }, Response::Metadata(_))
+            | (Request::Inquiry(_), Response::Inquiry)
+            | (Request::Produce { .. }, Response::Produce(_))
+            | (Request::Fetch(_), Response::Fetch(_))
+            | (Request::ListOffsets { .. }, Response::ListOffsets(_))
+            | (Request::OffsetForLeaderEpoch { .. }, Response::OffsetForLeaderEpoch(_))
+            | (Request::InitProducerId, Response::InitProducerId { .. })
+            | (Request::Admin(_), Response::Admin | Response::Refused(_)) => true,
+            // These can fail as a whole. The others have an error for each partition or topic.
+            (Request::Fetch(_) | Request::Group(_) | Request::Transaction(_) | Request::Share(_) | Request::Admin(_), Response::Error(_)) => true,
+            _ => false,
+        }
+    }
+}
+
+impl AdminRequest {
+    fn is_from_client(&self) -> bool {
+        match self {
+            AdminRequest::CreateTopics(topics) => topics.iter().all(|topic| !matches!(topic.placement, Placement::Existing(_))),
+            AdminRequest::Validate(request) => request.is_from_client(),
+            _ => true,
+        }
+    }
+
+    /// The request itself, or with `validate_only` the question whether it would succeed.
+    pub fn validated(self, validate_only: bool) -> AdminRequest {
+        if validate_only { AdminRequest::Validate(Box::new(self)) } else { self }
+    }
+
+    /// The API that the request belongs to.
+    pub fn api(&self) -> Api {
+        match self {
+            AdminRequest::CreateTopics(_) => Api::CreateTopics,
+            AdminRequest::CreatePartitions { .. } => Api::CreatePartitions,
+            AdminRequest::DeleteTopics(_) => Api::DeleteTopics,
+            AdminRequest::DeleteRecords { .. } => Api::DeleteRecords,
+            AdminRequest::AlterConsumerGroupOffsets { .. } => Api::OffsetCommit,
+            AdminRequest::AlterShareGroupOffsets { .. } => Api::AlterShareGroupOffsets,
+            AdminRequest::AlterConfigs { .. } => Api::IncrementalAlterConfigs,
+            AdminRequest::ElectLeaders { .. } => Api::ElectLeaders,
+            AdminRequest::AlterPartitionReassignments { .. } => Api::AlterPartitionReassignments,
+            AdminRequest::UnregisterBroker { .. } => Api::UnregisterBroker,
+            AdminRequest::Validate(request) => request.api(),
+        }
+    }
+}

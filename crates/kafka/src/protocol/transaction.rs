@@ -1,0 +1,84 @@
+//! The requests and responses around transactions.
+
+use super::Api;
+use crate::errors::ErrorCode;
+use crate::record::TopicPartition;
+use crate::record::coordinator::ProducerIdAndEpoch;
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The end of a transaction for the partitions that a broker leads.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct EndMarkers {
+    pub id: Rc<str>,
+    pub producer: ProducerIdAndEpoch,
+    pub commit: bool,
+    /// The leader epoch of the coordinator, which tells it from earlier ones.
+    pub coordinator_epoch: i32,
+    /// Whether the transaction ends in an epoch of its own, so that a late marker can be told (KIP-1228).
+    pub bumps_epoch: bool,
+    pub partitions: Vec<TopicPartition>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum TransactionRequest {
+    /// Asks which broker coordinates the transactions of this id.
+    FindCoordinator { id: Rc<str> },
+    /// Asks for a producer id and epoch, and thereby fences earlier producers with this transactional id. A producer that goes on after an
+    /// error names the id and epoch that it has (KIP-360).
+    InitProducerId { id: Rc<str>, timeout_ms: i32, known: Option<ProducerIdAndEpoch> },
+    /// Adds partitions to the transaction before anything is written to them. Leaders send it for the producer (KIP-890); older producers send
+    /// it themselves, and leaders only verify that they did.
+    AddPartitions { id: Rc<str>, producer: ProducerIdAndEpoch, verify_only: bool, partitions: Vec<TopicPartition> },
+    /// Commits or aborts the transaction. Since version 5, the producer's epoch grows with it (KIP-890).
+    EndTxn { id: Rc<str>, producer: ProducerIdAndEpoch, commit: bool, bumps_epoch: bool },
+    /// Writes the markers that end a transaction.
+    WriteMarkers(EndMarkers),
+}
+
+impl TransactionRequest {
+    /// The API that the request belongs to.
+    pub fn api(&self) -> Api {
+        match self {
+            TransactionRequest::FindCoordinator { .. } => Api::FindCoordinator,
+            TransactionRequest::InitProducerId { .. } => Api::InitProducerId,
+            TransactionRequest::AddPartitions { .. } => Api::AddPartitionsToTxn,
+            TransactionRequest::EndTxn { .. } => Api::EndTxn,
+            TransactionRequest::WriteMarkers(_) => Api::WriteTxnMarkers,
+        }
+    }
+
+    /// The transactional id.
+    pub fn id(&self) -> &Rc<str> {
+        match self {
+            TransactionRequest::FindCoordinator { id }
+            | TransactionRequest::InitProducerId { id, .. }
+            | TransactionRequest::AddPartitions { id, .. }
+            | TransactionRequest::EndTxn { id, .. }
+            | TransactionRequest::WriteMarkers(EndMarkers { id, .. }) => id,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum TransactionResponse {
+    /// The coordinator, or -1 with an error.
+    FindCoordinator { error: ErrorCode, broker: i32 },
+    /// The producer id and epoch for the next transaction; `None` with an error.
+    Producer { error: ErrorCode, producer: Option<ProducerIdAndEpoch> },
+    /// Whether the partitions belong to the transaction; `missing` are those that don't when they are only verified.
+    AddPartitions { error: ErrorCode, missing: Vec<TopicPartition> },
+    /// The outcome for each partition.
+    WriteMarkers(Vec<(TopicPartition, ErrorCode)>),
+}
+
+impl TransactionResponse {
+    pub(super) fn answers(&self, request: &TransactionRequest) -> bool {
+        match self {
+            TransactionResponse::FindCoordinator { .. } => matches!(request, TransactionRequest::FindCoordinator { .. }),
+            TransactionResponse::Producer { .. } => matches!(request, TransactionRequest::InitProducerId { .. } | TransactionRequest::EndTxn { .. }),
+            TransactionResponse::AddPartitions { .. } => matches!(request, TransactionRequest::AddPartitions { .. }),
+            TransactionResponse::WriteMarkers(_) => matches!(request, TransactionRequest::WriteMarkers { .. }),
+        }
+    }
+}

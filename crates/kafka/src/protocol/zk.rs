@@ -1,0 +1,143 @@
+//! What brokers and ZooKeeper say to each other, and what the controller of a ZooKeeper cluster tells the brokers.
+
+use super::Api;
+use crate::metadata::registration::PartitionRegistration;
+use crate::metadata::znodes::ZkWrite;
+use crate::metadata::{BrokerRegistration, MetadataImage};
+use crate::record::{Topic, TopicId, TopicPartition};
+use crate::sim::Micros;
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The zxid of the last change of each watched node, as far as a client has seen.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Seen {
+    /// `/controller`.
+    pub controller: i64,
+    /// The children of `/brokers/ids`.
+    pub brokers: i64,
+    /// `/config/changes`.
+    pub configs: i64,
+    /// `/log_dir_event_notification`.
+    pub log_dirs: i64,
+}
+
+/// What a broker can ask of ZooKeeper. A read is part of the response to the watch that made it necessary.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum ZkRequest {
+    /// Creates a session (0), or resumes an old one.
+    Connect { session: u64, timeout: Micros },
+    /// Ends a session; its ephemeral nodes disappear at once.
+    Close { session: u64 },
+    /// Creates the ephemeral node `/brokers/ids/N`.
+    Register { session: u64, broker: i32, rack: Option<Rc<str>> },
+    /// Creates the ephemeral node `/controller` and increments `/controller_epoch`.
+    Elect { session: u64, broker: i32 },
+    /// A ping. The response comes as soon as a watched node has changed, or else after `max_wait`.
+    Ping { session: u64, seen: Seen, max_wait: Micros },
+    /// Creates a notification in `/log_dir_event_notification`.
+    LogDirFailed { session: u64, broker: i32 },
+    /// Writes of the controller of this epoch; either all of them take effect or none.
+    Multi { session: u64, controller_epoch: i32, writes: Rc<[ZkWrite]> },
+}
+
+impl ZkRequest {
+    /// The API that the request belongs to.
+    pub fn api(&self) -> Api {
+        match self {
+            ZkRequest::Connect { .. } => Api::ZkCreateSession,
+            ZkRequest::Close { .. } => Api::ZkCloseSession,
+            ZkRequest::Register { .. } => Api::ZkRegisterBroker,
+            ZkRequest::Elect { .. } => Api::ZkElectController,
+            ZkRequest::Ping { .. } => Api::ZkPing,
+            ZkRequest::LogDirFailed { .. } => Api::ZkLogDirEvent,
+            ZkRequest::Multi { .. } => Api::ZkMulti,
+        }
+    }
+
+    /// The session that it belongs to; 0 if it creates one.
+    pub fn session(&self) -> u64 {
+        match self {
+            ZkRequest::Connect { session, .. }
+            | ZkRequest::Close { session }
+            | ZkRequest::Register { session, .. }
+            | ZkRequest::Elect { session, .. }
+            | ZkRequest::Ping { session, .. }
+            | ZkRequest::LogDirFailed { session, .. }
+            | ZkRequest::Multi { session, .. } => *session,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum ZkResponse {
+    /// The session is established.
+    Session { session: u64 },
+    /// The session no longer exists.
+    Expired,
+    /// The session ended as requested.
+    Closed,
+    /// The broker's epoch is the zxid of its node.
+    Registered { epoch: i64, image: Rc<MetadataImage> },
+    /// The node of a former session still exists.
+    NodeExists,
+    /// The broker is the controller now. It gets everything that ZooKeeper holds, with the topics that are to be deleted.
+    Elected { controller_epoch: i32, seen: Seen, image: Rc<MetadataImage>, deletions: Vec<Topic> },
+    /// Another broker is the controller.
+    NotElected,
+    /// The state of the watched nodes.
+    Watched { controller: i32, seen: Seen, image: Rc<MetadataImage>, log_dirs: Vec<i32> },
+    /// The writes took effect.
+    Written,
+    /// The notification was created.
+    Noted,
+    /// Another controller has a higher epoch.
+    ControllerMoved,
+}
+
+impl ZkResponse {
+    /// Whether it reports nothing new to a client that has seen this much.
+    pub fn has_seen(&self, seen: &Seen) -> bool {
+        matches!(self, ZkResponse::Watched { seen: now, .. } if now == seen)
+    }
+}
+
+/// A partition in a request of the controller.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PartitionState {
+    pub partition: TopicPartition,
+    pub topic_id: TopicId,
+    pub registration: Rc<PartitionRegistration>,
+}
+
+/// A request of the controller to a broker.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ControlRequest {
+    pub controller: i32,
+    pub controller_epoch: i32,
+    /// The epoch of the broker that it is meant for.
+    pub broker_epoch: i64,
+    pub control: Control,
+}
+
+/// What the controller can tell a broker to do.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Control {
+    /// Lead or follow these partitions.
+    LeaderAndIsr(Vec<PartitionState>),
+    /// Replace the list of live brokers and the state of these partitions; forget the deleted ones.
+    UpdateMetadata { brokers: Vec<(i32, BrokerRegistration)>, partitions: Vec<PartitionState>, deleted: Vec<TopicPartition> },
+    /// Stop these replicas, and delete the log where the flag is set.
+    StopReplica(Vec<(TopicPartition, bool)>),
+}
+
+impl ControlRequest {
+    /// The API that the request belongs to.
+    pub fn api(&self) -> Api {
+        match self.control {
+            Control::LeaderAndIsr(_) => Api::LeaderAndIsr,
+            Control::UpdateMetadata { .. } => Api::UpdateMetadata,
+            Control::StopReplica(_) => Api::StopReplica,
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! The codecs with which clients compress their batches (CompressionType).
+//!
+//! A recording has its records without compression, so that only programs that serve stock clients need the codecs, and the page doesn't.
+
+use super::format::COMPRESSION;
+
+/// How the records of a batch are compressed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Compression {
+    None,
+    Gzip,
+    Snappy,
+    Lz4,
+    Zstd,
+}
+
+impl Compression {
+    /// By the attributes of a batch.
+    pub(super) fn of(attributes: i16) -> Option<Compression> {
+        let all = [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
+        all.get((attributes & COMPRESSION) as usize).copied()
+    }
+
+    /// As in `compression.type`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Compression::None => "none",
+            Compression::Gzip => "gzip",
+            Compression::Snappy => "snappy",
+            Compression::Lz4 => "lz4",
+            Compression::Zstd => "zstd",
+        }
+    }
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+mod codecs {
+    use super::Compression;
+    use std::io::Read;
+
+    /// The most that a batch may hold, so that a few bytes can't fill the memory.
+    const MOST: usize = 256 << 20;
+
+    impl Compression {
+        /// The records as they were before; `None` if they are damaged.
+        pub(in crate::record) fn open(self, data: &[u8]) -> Option<Vec<u8>> {
+            let mut out = Vec::new();
+            match self {
+                Compression::None => out.extend(data),
+                Compression::Gzip => read(flate2::read::MultiGzDecoder::new(data), &mut out)?,
+                Compression::Lz4 => read(lz4_flex::frame::FrameDecoder::new(data), &mut out)?,
+                Compression::Zstd => read(ruzstd::decoding::StreamingDecoder::new(data).ok()?, &mut out)?,
+                Compression::Snappy => snappy(data, &mut out)?,
+            }
+            Some(out)
+        }
+    }
+
+    fn read(decoder: impl Read, out: &mut Vec<u8>) -> Option<()> {
+        let read = decoder.take(MOST as u64 + 1).read_to_end(out).ok()?;
+        (read <= MOST).then_some(())
+    }
+
+    /// Java's clients cut their data into blocks with a header of their own (`SnappyOutputStream`); others send a single block.
+    fn snappy(data: &[u8], out: &mut Vec<u8>) -> Option<()> {
+        const MAGIC: &[u8] = b"\x82SNAPPY\0";
+        const VERSIONS: usize = 8;
+        let Some(mut rest) = data.strip_prefix(MAGIC) else { return block(data, out) };
+        rest = rest.get(VERSIONS..)?;
+        while let Some((length, blocks)) = rest.split_first_chunk() {
+            let (one, next) = blocks.split_at_checked(u32::from_be_bytes(*length) as usize)?;
+            block(one, out)?;
+            rest = next;
+        }
+        rest.is_empty().then_some(())
+    }
+
+    fn block(data: &[u8], out: &mut Vec<u8>) -> Option<()> {
+        if snap::raw::decompress_len(data).ok()? > MOST - out.len() {
+            return None;
+        }
+        out.extend(snap::raw::Decoder::new().decompress_vec(data).ok()?);
+        Some(())
+    }
+}
+
+#[cfg(target_arch = "wasm32")]
+impl Compression {
+    pub(super) fn open(self, data: &[u8]) -> Option<Vec<u8>> {
+        (self == Compression::None).then(|| data.to_vec())
+    }
+}

@@ -1,0 +1,256 @@
+//! Records, batches, and the names of topics and partitions.
+
+pub mod compression;
+pub mod coordinator;
+pub mod format;
+pub(crate) mod recorded;
+mod sent;
+pub mod share;
+
+use coordinator::CoordinatorRecord;
+pub(crate) use sent::Opened;
+pub use sent::{Closed, Sent};
+use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::rc::Rc;
+
+/// A topic's name.
+pub type Topic = Rc<str>;
+
+/// Whether this is one of Kafka's own topics (Topic.isInternal). The page doesn't show these as columns.
+pub fn is_internal(topic: &str) -> bool {
+    matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
+}
+
+/// Whether Kafka accepts this name for a topic (Topic.validate).
+pub fn is_valid_topic_name(name: &str) -> bool {
+    let letters = name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'));
+    letters && !name.is_empty() && name.len() <= 249 && name != "." && name != ".."
+}
+
+/// A topic that is created again under the same name gets another id (KIP-516).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct TopicId(pub u32);
+
+/// The id of a broker's log directory (KIP-858). An empty directory that replaces a failed one has another id.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct DirectoryId(pub u64);
+
+impl DirectoryId {
+    /// Not known yet: the broker has several directories and hasn't reported which one it chose.
+    pub const UNASSIGNED: DirectoryId = DirectoryId(0);
+}
+
+/// Prints as in Kafka: `orders-0`.
+#[derive(Clone, Debug, Eq, Serialize, Deserialize)]
+pub struct TopicPartition {
+    pub topic: Topic,
+    pub partition: i32,
+}
+
+impl TopicPartition {
+    pub fn new(topic: &Topic, partition: i32) -> Self {
+        TopicPartition { topic: topic.clone(), partition }
+    }
+}
+
+// Names are shared, so most comparisons need not look at the letters.
+impl PartialEq for TopicPartition {
+    fn eq(&self, other: &Self) -> bool {
+        self.partition == other.partition && (Rc::ptr_eq(&self.topic, &other.topic) || self.topic == other.topic)
+    }
+}
+
+impl Hash for TopicPartition {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.topic, self.partition).hash(state);
+    }
+}
+
+impl PartialOrd for TopicPartition {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for TopicPartition {
+    fn cmp(&self, other: &Self) -> Ordering {
+        compare_topics(&self.topic, &other.topic).then_with(|| self.partition.cmp(&other.partition))
+    }
+}
+
+/// The usual order of names, without looking at the letters of a shared one.
+pub fn compare_topics(one: &Topic, other: &Topic) -> Ordering {
+    if Rc::ptr_eq(one, other) { Ordering::Equal } else { one.cmp(other) }
+}
+
+impl fmt::Display for TopicPartition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.topic, self.partition)
+    }
+}
+
+/// The producer and its sequence number: a record keeps this identity through retries and copies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct RecordId {
+    /// The producer's node.
+    pub producer: i32,
+    /// The number of sends before this one.
+    pub number: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Record {
+    /// The send it comes from; records that Kafka writes itself (by coordinators, markers) have none.
+    pub id: Option<RecordId>,
+    pub key: Option<Rc<str>>,
+    /// `None` is a tombstone.
+    pub value: Option<Rc<str>>,
+    /// The CreateTime, in milliseconds.
+    pub timestamp_ms: i64,
+    /// What a group coordinator wrote, in typed form; `key` and `value` hold a short text of it.
+    pub coordinator: Option<Rc<coordinator::CoordinatorRecord>>,
+}
+
+impl Record {
+    /// The size in bytes without the batch header, as both the producer's accumulator and the broker count it.
+    pub fn size_bytes(&self) -> i32 {
+        let text = |t: &Option<Rc<str>>| t.as_ref().map_or(0, |t| t.len() as i32);
+        12 + text(&self.key) + text(&self.value)
+    }
+
+    /// The epoch of the transaction coordinator that wrote this marker, or -1.
+    pub fn coordinator_epoch(&self) -> i32 {
+        match self.coordinator.as_deref() {
+            Some(CoordinatorRecord::EndMarker { coordinator_epoch, .. }) => *coordinator_epoch,
+            _ => -1,
+        }
+    }
+}
+
+/// The size of a record batch's header (DefaultRecordBatch.RECORD_BATCH_OVERHEAD).
+pub const BATCH_HEADER_BYTES: i32 = format::HEADER as i32;
+
+/// The producer id of a batch that isn't idempotent.
+pub const NO_PRODUCER_ID: i64 = -1;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum BatchKind {
+    /// Ordinary records.
+    Data,
+    /// Records that belong to a transaction.
+    Transactional,
+    /// A COMMIT marker.
+    Commit,
+    /// An ABORT marker.
+    Abort,
+}
+
+/// A record batch (format v2). The leader sets offsets and leader epoch; the producer sets the rest.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RecordBatch {
+    pub base_offset: i64,
+    /// Compaction may have removed records in between.
+    pub last_offset: i64,
+    /// The epoch of the leader that appended the batch.
+    pub leader_epoch: i32,
+    /// [`NO_PRODUCER_ID`] if the batch isn't idempotent.
+    pub producer_id: i64,
+    /// -1 if the batch isn't idempotent.
+    pub producer_epoch: i16,
+    /// The sequence number of the first record, or -1.
+    pub base_sequence: i32,
+    pub kind: BatchKind,
+    pub records: Records,
+}
+
+/// The records of a batch, which never change.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Records {
+    /// Those of simulated clients and of Kafka itself, each with its offset delta.
+    Simulated(Rc<[(i32, Record)]>),
+    /// Those of a stock client.
+    Sent(Rc<Sent>),
+}
+
+impl From<Vec<(i32, Record)>> for Records {
+    fn from(records: Vec<(i32, Record)>) -> Records {
+        Records::Simulated(records.into())
+    }
+}
+
+impl Records {
+    pub fn len(&self) -> usize {
+        match self {
+            Records::Simulated(records) => records.len(),
+            Records::Sent(sent) => sent.len(),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// Each record with its offset delta, but none of a stock client.
+    pub fn simulated(&self) -> &[(i32, Record)] {
+        match self {
+            Records::Simulated(records) => records,
+            Records::Sent(_) => &[],
+        }
+    }
+}
+
+impl RecordBatch {
+    /// A batch without a producer that no leader has appended yet.
+    pub fn new(records: impl IntoIterator<Item = Record>) -> RecordBatch {
+        let records: Rc<[(i32, Record)]> = (0..).zip(records).collect();
+        RecordBatch {
+            base_offset: 0,
+            last_offset: (records.len() as i64 - 1).max(0),
+            leader_epoch: -1,
+            producer_id: NO_PRODUCER_ID,
+            producer_epoch: -1,
+            base_sequence: -1,
+            kind: BatchKind::Data,
+            records: Records::Simulated(records),
+        }
+    }
+
+    /// The sequence number of the last record; it wraps from 2147483647 to 0 (DefaultRecordBatch.incrementSequence).
+    pub fn last_sequence(&self) -> i32 {
+        if self.base_sequence < 0 {
+            return -1;
+        }
+        let last = i64::from(self.base_sequence) + (self.last_offset - self.base_offset);
+        (last % (i64::from(i32::MAX) + 1)) as i32
+    }
+
+    /// The size in bytes, with the header.
+    pub fn size_bytes(&self) -> i32 {
+        match &self.records {
+            Records::Simulated(records) => BATCH_HEADER_BYTES + records.iter().map(|(_, r)| r.size_bytes()).sum::<i32>(),
+            Records::Sent(sent) => sent.size_bytes(),
+        }
+    }
+
+    /// The latest timestamp of its records; `None` if compaction has left none.
+    pub fn max_timestamp_ms(&self) -> Option<i64> {
+        match &self.records {
+            Records::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
+            Records::Sent(sent) => Some(sent.max_timestamp_ms()),
+        }
+    }
+
+    pub fn next_offset(&self) -> i64 {
+        self.last_offset + 1
+    }
+
+    /// The records with their offsets. Those of a stock client don't show what they hold: see [`RecordBatch::open`].
+    pub fn iter(&self) -> impl Iterator<Item = (i64, &Record)> {
+        let sent = if let Records::Sent(sent) = &self.records { Some(sent.iter()) } else { None };
+        let all = self.records.simulated().iter().map(|(delta, record)| (*delta, record)).chain(sent.into_iter().flatten());
+        all.map(|(delta, record)| (self.base_offset + i64::from(delta), record))
+    }
+}

@@ -1,0 +1,87 @@
+//! The batches of Produce requests, as recordings have them: what the cluster needs of each, and not much more.
+
+use super::format::Header;
+use super::{RecordBatch, Records, TopicPartition};
+use bytes::Bytes;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+#[derive(Default, Serialize, Deserialize)]
+struct Recorded {
+    size: u32,
+    crc: u32,
+    count: i32,
+    attributes: i16,
+    base_timestamp_ms: i64,
+    /// From the first to the latest timestamp.
+    lasts_ms: i64,
+    producer_id: i64,
+    producer_epoch: i16,
+    base_sequence: i32,
+    records: Contents,
+}
+
+/// Older recordings have an `Option<Bytes>` here, which reads as the first two.
+#[derive(Default, Serialize, Deserialize)]
+enum Contents {
+    #[default]
+    LeftOut,
+    Bytes(Bytes),
+    /// No stock client sends such a batch, but a stored world can have it in flight. The fields above stay empty.
+    Batch(RecordBatch),
+}
+
+impl From<&RecordBatch> for Recorded {
+    fn from(batch: &RecordBatch) -> Recorded {
+        let Records::Sent(sent) = &batch.records else { return Recorded::whole(batch) };
+        if !batch.is_as_sent() {
+            return Recorded::whole(batch);
+        }
+        let Header { size, crc, count, attributes, base_timestamp_ms, producer_id, producer_epoch, base_sequence, .. } = sent.header;
+        let lasts_ms = sent.header.max_timestamp_ms.wrapping_sub(base_timestamp_ms);
+        let records = sent.bytes.clone().map_or(Contents::LeftOut, Contents::Bytes);
+        let size = size as u32;
+        Recorded { size, crc, count, attributes, base_timestamp_ms, lasts_ms, producer_id, producer_epoch, base_sequence, records }
+    }
+}
+
+impl Recorded {
+    fn whole(batch: &RecordBatch) -> Recorded {
+        Recorded { records: Contents::Batch(batch.clone()), ..Recorded::default() }
+    }
+
+    /// `None` if no client could have sent it.
+    fn batch(self) -> Option<RecordBatch> {
+        let Recorded { size, crc, count, attributes, base_timestamp_ms, lasts_ms, producer_id, producer_epoch, base_sequence, records } =
+            self;
+        let bytes = match records {
+            Contents::LeftOut => None,
+            Contents::Bytes(bytes) => Some(bytes),
+            Contents::Batch(batch) => return Some(batch),
+        };
+        let header = Header {
+            base_offset: 0,
+            size: size as usize,
+            crc,
+            attributes,
+            last_offset_delta: count.wrapping_sub(1),
+            base_timestamp_ms,
+            max_timestamp_ms: base_timestamp_ms.wrapping_add(lasts_ms),
+            producer_id,
+            producer_epoch,
+            base_sequence,
+            count,
+        };
+        RecordBatch::with(header, bytes).ok()
+    }
+}
+
+pub(crate) fn serialize<S: Serializer>(batches: &[(TopicPartition, RecordBatch)], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(batches.iter().map(|(partition, batch)| (partition, Recorded::from(batch))))
+}
+
+pub(crate) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Vec<(TopicPartition, RecordBatch)>, D::Error> {
+    let recorded = Vec::<(TopicPartition, Recorded)>::deserialize(from)?;
+    let batches = recorded.into_iter().map(|(partition, batch)| Some((partition, batch.batch()?)));
+    batches.collect::<Option<_>>().ok_or_else(|| D::Error::custom("a batch that no client can send"))
+}

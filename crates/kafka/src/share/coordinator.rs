@@ -1,0 +1,150 @@
+//! A broker's share coordinator: the state of share partitions in those partitions of `__share_group_state` that it leads
+//! (ShareCoordinatorShard).
+//!
+//! Kafka writes changes, and everything now and then. Here each record holds everything, which replaying it can't tell apart.
+
+use crate::errors::ErrorCode;
+use crate::group;
+use crate::protocol::share::ShareRequest;
+use crate::record::Record;
+use crate::record::coordinator::CoordinatorRecord;
+use crate::record::share::{ShareKey, ShareState, StateBatch};
+use crate::sim::SortedMap;
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// The partition of `__share_group_state` that holds this share partition, out of `partitions` (SharePartitionKey.asCoordinatorKey).
+pub fn partition_for(key: &ShareKey, partitions: usize) -> i32 {
+    let text = format!("{}:{}:{}", key.group, key.topic_id.0, key.partition.partition);
+    group::partition_for(&text, partitions as u32) as i32
+}
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct ShareCoordinator {
+    /// The states, by the partition of `__share_group_state` that holds them.
+    led: SortedMap<i32, SortedMap<ShareKey, ShareState>>,
+}
+
+impl ShareCoordinator {
+    /// The states of a group's partitions.
+    pub fn states<'a>(&'a self, group: &'a str) -> impl Iterator<Item = (&'a ShareKey, &'a ShareState)> {
+        self.led.values().flatten().filter(move |(key, _)| *key.group == *group)
+    }
+
+    /// Loads a partition from its records, the last one of each key.
+    pub fn load<'r>(&mut self, partition: i32, records: impl Iterator<Item = &'r Record>) {
+        let mut states = SortedMap::new();
+        for record in records {
+            if let Some(CoordinatorRecord::ShareState { key, state }) = record.coordinator.as_deref() {
+                match state {
+                    Some(state) => states.insert(key.clone(), state.clone()),
+                    None => states.remove(key),
+                };
+            }
+        }
+        self.led.insert(partition, states);
+    }
+
+    /// The broker no longer leads a partition.
+    pub fn resign(&mut self, partition: i32) {
+        self.led.remove(&partition);
+    }
+
+    /// Whether this broker keeps the states of a partition.
+    pub fn leads(&self, partition: i32) -> bool {
+        self.led.contains_key(&partition)
+    }
+
+    pub fn state(&self, partition: i32, key: &ShareKey) -> Option<&ShareState> {
+        self.led.get(&partition)?.get(key)
+    }
+
+    /// The state of a share partition after a request.
+    pub fn next(&self, partition: i32, request: &ShareRequest) -> Result<ShareState, ErrorCode> {
+        let states = self.led.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
+        match request {
+            ShareRequest::InitializeState { key, state_epoch, start_offset } => {
+                let known = states.get(key);
+                if known.is_some_and(|known| known.state_epoch > *state_epoch) {
+                    return Err(ErrorCode::FencedStateEpoch);
+                }
+                let leader_epoch = known.map_or(-1, |known| known.leader_epoch);
+                Ok(ShareState { start_offset: *start_offset, state_epoch: *state_epoch, leader_epoch, batches: Vec::new() })
+            }
+            ShareRequest::ReadState { key, leader_epoch } => {
+                let known = states.get(key).ok_or(ErrorCode::InvalidRequest)?;
+                if known.leader_epoch > *leader_epoch {
+                    return Err(ErrorCode::FencedLeaderEpoch);
+                }
+                Ok(ShareState { leader_epoch: *leader_epoch, ..known.clone() })
+            }
+            ShareRequest::WriteState { key, state_epoch, leader_epoch, start_offset, batches, .. } => {
+                let known = states.get(key).ok_or(ErrorCode::InvalidRequest)?;
+                if known.leader_epoch > *leader_epoch {
+                    return Err(ErrorCode::FencedLeaderEpoch);
+                }
+                if known.state_epoch > *state_epoch {
+                    return Err(ErrorCode::FencedStateEpoch);
+                }
+                let batches = combine(&known.batches, batches, *start_offset);
+                Ok(ShareState { start_offset: *start_offset, state_epoch: *state_epoch, leader_epoch: *leader_epoch, batches })
+            }
+            _ => Err(ErrorCode::InvalidRequest),
+        }
+    }
+
+    /// Takes over a state that is being written.
+    pub fn put(&mut self, partition: i32, key: &ShareKey, state: Option<ShareState>) {
+        if let Some(states) = self.led.get_mut(&partition) {
+            match state {
+                Some(state) => states.insert(key.clone(), state),
+                None => states.remove(key),
+            };
+        }
+    }
+
+    /// The states of a deleted topic, with the partitions that hold them.
+    pub fn of_topic(&self, topic: &str) -> Vec<(i32, ShareKey)> {
+        let of = |(partition, states): (&i32, &SortedMap<ShareKey, ShareState>)| {
+            let keys = states.keys().filter(|key| *key.partition.topic == *topic);
+            keys.map(|key| (*partition, key.clone())).collect::<Vec<_>>()
+        };
+        self.led.iter().flat_map(of).collect()
+    }
+}
+
+/// The record that keeps a state; without one, a tombstone.
+pub fn record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> Record {
+    let value =
+        state.map(|state| format!("start={} epoch={} batches={}", state.start_offset, state.state_epoch, state.batches.len()).into());
+    let typed = CoordinatorRecord::ShareState { key: key.clone(), state: state.cloned() };
+    let name = format!("{} {}", key.group, key.partition).into();
+    Record { id: None, key: Some(name), value, timestamp_ms, coordinator: Some(Rc::new(typed)) }
+}
+
+/// Lays new batches over old ones, and leaves out what lies before the start offset (PersisterStateBatchCombiner).
+fn combine(old: &[StateBatch], new: &[StateBatch], start_offset: i64) -> Vec<StateBatch> {
+    let mut batches = old.to_vec();
+    for batch in new {
+        let cut = |old: StateBatch| {
+            let before = StateBatch { last: old.last.min(batch.first - 1), ..old };
+            let after = StateBatch { first: old.first.max(batch.last + 1), ..old };
+            [before, after].into_iter().filter(|part| part.first <= part.last)
+        };
+        batches = batches.into_iter().flat_map(cut).collect();
+        batches.push(*batch);
+    }
+    batches.retain(|batch| batch.last >= start_offset);
+    batches.sort_by_cached_key(|batch| batch.first);
+    let mut combined: Vec<StateBatch> = Vec::new();
+    for mut batch in batches {
+        batch.first = batch.first.max(start_offset);
+        match combined.last_mut() {
+            Some(before) if (before.last + 1, before.state, before.delivery_count) == (batch.first, batch.state, batch.delivery_count) => {
+                before.last = batch.last;
+            }
+            _ => combined.push(batch),
+        }
+    }
+    combined
+}

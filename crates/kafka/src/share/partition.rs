@@ -1,0 +1,568 @@
+//! A partition as one share group reads it: which records are out, with whom, until when, and how often they were delivered (SharePartition).
+//!
+//! Kafka keeps one state for a batch until its records differ. Here each record always has its own, which gives the same answers.
+
+use crate::errors::ErrorCode;
+use crate::protocol::share::{Acknowledgement, AcknowledgementBatch, AcquiredRecords};
+use crate::record::share::{RecordState, ShareKey, ShareState, StateBatch};
+use crate::record::{BatchKind, RecordBatch};
+use crate::sim::Micros;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// What the group's configuration allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ShareLimits {
+    /// `share.record.lock.duration.ms`.
+    pub lock: Micros,
+    /// `share.delivery.count.limit`.
+    pub deliveries: i32,
+    /// `share.partition.max.record.locks`.
+    pub records: i64,
+    /// `share.renew.acknowledge.enable`.
+    pub renewable: bool,
+    /// Whether the group has a dead-letter queue.
+    pub dead_letters: bool,
+}
+
+impl ShareLimits {
+    /// From how many deliveries on a batch is handed out in ever smaller portions, so that a poison record ends up alone (KAFKA-17541).
+    fn throttles_from(&self) -> i32 {
+        ((self.deliveries + 1) / 2).max(2)
+    }
+
+    /// The state of a record that is given up.
+    fn archived(&self) -> RecordState {
+        if self.dead_letters { RecordState::Archiving } else { RecordState::Archived }
+    }
+
+    /// The state of a record that was given back.
+    fn given_back(&self, delivery_count: i32) -> RecordState {
+        if delivery_count >= self.deliveries { self.archived() } else { RecordState::Available }
+    }
+}
+
+/// A request for records.
+#[derive(Clone, Copy, Debug)]
+pub struct Demand<'a> {
+    pub member: &'a Rc<str>,
+    /// `max.poll.records`.
+    pub records: i32,
+    /// How many of them other partitions have left over.
+    pub remaining: i64,
+    /// Whether that is a limit and not a hint.
+    pub is_limit: bool,
+}
+
+/// A record between the start offset and the last one handed out (InFlightState).
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct InFlight {
+    state: RecordState,
+    delivery_count: i32,
+    /// Who has it.
+    member: Option<Rc<str>>,
+    locked_until: Micros,
+    /// While a new state is being written: who had it before.
+    former: Option<Rc<str>>,
+    is_changing: bool,
+}
+
+impl InFlight {
+    fn new(state: RecordState, delivery_count: i32) -> InFlight {
+        InFlight { state, delivery_count, member: None, locked_until: 0, former: None, is_changing: false }
+    }
+
+    /// Its new state counts before it is written.
+    fn take_effect(&mut self) {
+        (self.is_changing, self.former) = (false, None);
+    }
+
+    fn is_free(&self) -> bool {
+        self.state == RecordState::Available && !self.is_changing
+    }
+}
+
+/// What a partition tells of a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SharedRecord<'a> {
+    pub offset: i64,
+    pub state: RecordState,
+    pub delivery_count: i32,
+    /// Who has it, and until when.
+    pub held: Option<(&'a Rc<str>, Micros)>,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct SharePartition {
+    pub key: ShareKey,
+    pub leader_epoch: i32,
+    pub state_epoch: i32,
+    /// Whether its state has been read.
+    pub is_loaded: bool,
+    start_offset: i64,
+    end_offset: i64,
+    /// Records that were acquired together, by their first offset (InFlightBatch).
+    batches: BTreeMap<i64, Vec<InFlight>>,
+    /// No lock runs out before.
+    next_lock: Option<Micros>,
+}
+
+impl SharePartition {
+    pub fn new(key: ShareKey, leader_epoch: i32) -> SharePartition {
+        SharePartition {
+            key,
+            leader_epoch,
+            state_epoch: 0,
+            is_loaded: false,
+            start_offset: 0,
+            end_offset: 0,
+            batches: BTreeMap::new(),
+            next_lock: None,
+        }
+    }
+
+    // ---- getters
+
+    /// Everything before it is settled.
+    pub fn start_offset(&self) -> i64 {
+        self.start_offset
+    }
+
+    /// When a lock may run out.
+    pub fn next_lock(&self) -> Option<Micros> {
+        self.next_lock
+    }
+
+    /// The records that members hold, each with its member and delivery count.
+    pub fn held(&self) -> impl Iterator<Item = (i64, &Rc<str>, i32)> {
+        let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
+        records.filter_map(|(offset, record)| Some((offset, record.member.as_ref()?, record.delivery_count)))
+    }
+
+    /// The records from the start offset on that were handed out before, whoever has them now.
+    pub fn records(&self) -> impl Iterator<Item = SharedRecord<'_>> {
+        let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
+        let known = records.filter(|(offset, _)| *offset >= self.start_offset);
+        known.map(|(offset, record)| SharedRecord {
+            offset,
+            state: record.state,
+            delivery_count: record.delivery_count,
+            held: record.member.as_ref().map(|member| (member, record.locked_until)),
+        })
+    }
+
+    fn last_cached(&self) -> Option<i64> {
+        self.batches.iter().next_back().map(|(first, records)| first + records.len() as i64 - 1)
+    }
+
+    fn record_mut(&mut self, offset: i64) -> Option<&mut InFlight> {
+        let (first, records) = self.batches.range_mut(..=offset).next_back()?;
+        records.get_mut(usize::try_from(offset - first).ok()?)
+    }
+
+    /// The first offset that a member could get.
+    pub fn next_fetch_offset(&self) -> i64 {
+        match self.last_cached() {
+            Some(last) if self.start_offset <= last => {
+                let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
+                records.into_iter().find(|(_, record)| record.is_free()).map_or(self.end_offset + 1, |(offset, _)| offset)
+            }
+            _ => self.end_offset,
+        }
+    }
+
+    fn in_flight(&self) -> i64 {
+        if self.batches.is_empty() { 0 } else { self.end_offset - self.start_offset + 1 }
+    }
+
+    /// Whether there may be records for a member, as far as the locks allow.
+    pub fn can_acquire(&self, limits: &ShareLimits) -> bool {
+        self.is_loaded && (self.next_fetch_offset() != self.end_offset + 1 || self.in_flight() < limits.records)
+    }
+
+    // ---- the state that is kept
+
+    /// Begins with what the share coordinator knows. Returns the records that were on their way to the dead-letter queue.
+    pub fn load(&mut self, state: &ShareState, start_offset: i64) -> Vec<StateBatch> {
+        self.is_loaded = true;
+        self.state_epoch = state.state_epoch;
+        self.start_offset = start_offset;
+        let mut next = start_offset;
+        for batch in &state.batches {
+            if batch.first > next {
+                // Records that a former leader handed out without an answer.
+                self.insert(next, batch.first - 1, InFlight::new(RecordState::Available, 0));
+            }
+            self.insert(batch.first, batch.last, InFlight::new(batch.state, batch.delivery_count));
+            next = batch.last + 1;
+        }
+        self.end_offset = self.last_cached().unwrap_or(start_offset);
+        self.advance_start();
+        state.batches.iter().filter(|batch| batch.state == RecordState::Archiving).copied().collect()
+    }
+
+    fn insert(&mut self, first: i64, last: i64, record: InFlight) {
+        if let Ok(count) = usize::try_from(last - first + 1) {
+            self.batches.insert(first, vec![record; count]);
+        }
+    }
+
+    // ---- handing out
+
+    /// Hands records out of `data`, which was read from `fetch_offset` on.
+    pub fn acquire(
+        &mut self,
+        now: Micros,
+        demand: &Demand,
+        fetch_offset: i64,
+        data: &[Rc<RecordBatch>],
+        limits: &ShareLimits,
+    ) -> Vec<AcquiredRecords> {
+        let mut acquired = Vec::new();
+        let (Some(first), Some(last)) = (data.first(), data.last()) else { return acquired };
+        let mut last = last.last_offset;
+        let mut most = demand.remaining.min(limits.records - self.in_flight());
+        if most <= 0 && fetch_offset <= self.end_offset {
+            // Only what was given back can be handed out until the start offset moves.
+            most = demand.remaining.min(self.end_offset - fetch_offset + 1);
+            last = last.min(self.end_offset);
+        }
+        if most <= 0 || last < self.start_offset {
+            return acquired;
+        }
+        let first = first.base_offset;
+        self.archive_gone(fetch_offset, first);
+        let from = match self.batches.range(..=first).next_back() {
+            None => first.max(self.start_offset),
+            Some((at, records)) if at + records.len() as i64 > first => *at,
+            Some(_) => first,
+        };
+        let known: Vec<i64> = self.batches.range(first.min(from)..=last.max(first.min(from))).map(|(at, _)| *at).collect();
+        let mut next = from;
+        for at in known {
+            let count = count(&acquired);
+            if count >= most {
+                return acquired;
+            }
+            let Some(records) = self.batches.get(&at) else { continue };
+            next = at + records.len() as i64;
+            let wanted = |offset: i64| (first..=last).contains(&offset);
+            let free = (at..).zip(records).filter(|(offset, record)| wanted(*offset) && record.is_free());
+            let is_throttled = free.map(|(_, record)| record.delivery_count).max().unwrap_or(0) >= limits.throttles_from();
+            if is_throttled && count > 0 {
+                return acquired;
+            }
+            let limit = if demand.is_limit { most - count } else { i64::MAX };
+            let got = self.acquire_again(now, demand.member, at, (first, last), limit, limits, &mut acquired);
+            if is_throttled && got {
+                return acquired;
+            }
+        }
+        if count(&acquired) < most && next <= last {
+            self.acquire_new(now, demand, (next, last), most - count(&acquired), data, limits, &mut acquired);
+        }
+        acquired
+    }
+
+    /// Archives what could be fetched but is no longer in the log, because of retention or compaction.
+    fn archive_gone(&mut self, fetch_offset: i64, first: i64) {
+        for offset in fetch_offset..first {
+            if let Some(record) = self.record_mut(offset).filter(|record| record.is_free()) {
+                record.state = RecordState::Archived;
+            }
+        }
+    }
+
+    /// Hands out records of a batch that was out before. Returns whether there were any.
+    #[allow(clippy::too_many_arguments)]
+    fn acquire_again(
+        &mut self,
+        now: Micros,
+        member: &Rc<str>,
+        at: i64,
+        (first, last): (i64, i64),
+        limit: i64,
+        limits: &ShareLimits,
+        acquired: &mut Vec<AcquiredRecords>,
+    ) -> bool {
+        let Some(records) = self.batches.get_mut(&at) else { return false };
+        let size = records.len() as i64;
+        let (mut got, mut portion) = (0, i64::MAX);
+        for (offset, record) in (at..).zip(records).filter(|(offset, record)| (first..=last).contains(offset) && record.is_free()) {
+            let is_last_try = limits.deliveries > 2 && record.delivery_count == limits.deliveries - 1;
+            if is_last_try && got > 0 {
+                break;
+            }
+            if record.delivery_count >= limits.throttles_from() && portion == i64::MAX {
+                portion = (size >> (record.delivery_count - limits.throttles_from() + 1).min(62)).max(1);
+            }
+            record.state = RecordState::Acquired;
+            record.delivery_count += 1;
+            record.member = Some(member.clone());
+            record.locked_until = now + limits.lock;
+            add(acquired, offset, offset, record.delivery_count);
+            got += 1;
+            if is_last_try || got >= limit.min(portion) {
+                break;
+            }
+        }
+        if got > 0 {
+            self.expect_lock(now + limits.lock);
+        }
+        got > 0
+    }
+
+    /// Hands out records for the first time: whole batches of the log, unless the number of records is a limit.
+    #[allow(clippy::too_many_arguments)]
+    fn acquire_new(
+        &mut self,
+        now: Micros,
+        demand: &Demand,
+        (mut first, mut last): (i64, i64),
+        most: i64,
+        data: &[Rc<RecordBatch>],
+        limits: &ShareLimits,
+        acquired: &mut Vec<AcquiredRecords>,
+    ) {
+        if self.batches.is_empty() {
+            first = first.max(self.end_offset);
+        }
+        if most < last - first + 1 {
+            let wanted = first + most - 1;
+            last = data.iter().find(|batch| (batch.base_offset..=batch.last_offset).contains(&wanted)).map_or(wanted, |b| b.last_offset);
+        }
+        if first > last {
+            return;
+        }
+        let taken =
+            InFlight { member: Some(demand.member.clone()), locked_until: now + limits.lock, ..InFlight::new(RecordState::Acquired, 1) };
+        if self.batches.is_empty() {
+            self.start_offset = first;
+        }
+        self.end_offset = self.end_offset.max(last);
+        self.expect_lock(now + limits.lock);
+        if demand.is_limit {
+            let end = last.min(first + most - 1);
+            self.insert(first, last, InFlight::new(RecordState::Available, 0));
+            for offset in first..=end {
+                if let Some(record) = self.record_mut(offset) {
+                    *record = taken.clone();
+                }
+            }
+            add(acquired, first, end, 1);
+            return;
+        }
+        add(acquired, first, last, 1);
+        let portion = i64::from(demand.records);
+        if last - first + 1 > portion {
+            for base in data.iter().map(|batch| batch.base_offset).filter(|base| *base <= last) {
+                if base - first >= portion {
+                    self.insert(first, base - 1, taken.clone());
+                    first = base;
+                }
+            }
+        }
+        self.insert(first, last, taken);
+    }
+
+    /// Archives what was just acquired from aborted transactions, and returns the rest. `aborted` has the producer id and first offset of each
+    /// (SharePartition.filterAbortedTransactionalAcquiredRecords).
+    pub fn without_aborted(
+        &mut self,
+        acquired: Vec<AcquiredRecords>,
+        data: &[Rc<RecordBatch>],
+        mut aborted: Vec<(i64, i64)>,
+    ) -> Vec<AcquiredRecords> {
+        if aborted.is_empty() {
+            return acquired;
+        }
+        aborted.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
+        let (mut producers, mut gone) = (BTreeSet::new(), BTreeSet::new());
+        for batch in data {
+            while let Some((producer, _)) = aborted.pop_if(|(_, first_offset)| *first_offset <= batch.last_offset) {
+                producers.insert(producer);
+            }
+            if batch.kind == BatchKind::Abort {
+                producers.remove(&batch.producer_id);
+            } else if batch.kind == BatchKind::Transactional && producers.contains(&batch.producer_id) {
+                gone.extend(batch.base_offset..=batch.last_offset);
+            }
+        }
+        let mut kept = Vec::new();
+        for records in acquired {
+            for offset in records.first..=records.last {
+                if !gone.contains(&offset) {
+                    add(&mut kept, offset, offset, records.delivery_count);
+                } else if let Some(record) = self.record_mut(offset) {
+                    (record.state, record.member) = (RecordState::Archived, None);
+                }
+            }
+        }
+        kept
+    }
+
+    fn expect_lock(&mut self, at: Micros) {
+        self.next_lock = Some(self.next_lock.map_or(at, |next| next.min(at)));
+    }
+
+    // ---- taking back
+
+    /// Takes a member's answers, all or none. Returns the changes to be written; [`SharePartition::written`] completes them.
+    pub fn acknowledge(
+        &mut self,
+        now: Micros,
+        member: &Rc<str>,
+        answers: &[AcknowledgementBatch],
+        limits: &ShareLimits,
+    ) -> Result<Vec<StateBatch>, ErrorCode> {
+        let mut changes = Vec::new();
+        for batch in answers {
+            for offset in batch.first.max(self.start_offset)..=batch.last {
+                let held = self.record_mut(offset).filter(|record| {
+                    record.state == RecordState::Acquired && !record.is_changing && record.member.as_ref() == Some(member)
+                });
+                let renews = batch.answer == Some(Acknowledgement::Renew);
+                let Some(record) = held.filter(|_| !renews || limits.renewable) else {
+                    self.written(now, &changes, false, limits);
+                    return Err(ErrorCode::InvalidRecordState);
+                };
+                let state = match batch.answer {
+                    Some(Acknowledgement::Renew) => {
+                        record.locked_until = now + limits.lock;
+                        continue;
+                    }
+                    Some(Acknowledgement::Accept) => RecordState::Acknowledged,
+                    Some(Acknowledgement::Release) => limits.given_back(record.delivery_count),
+                    Some(Acknowledgement::Reject) => limits.archived(),
+                    None => RecordState::Archived,
+                };
+                change(record, offset, state, &mut changes);
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Takes back what a member that is gone had. Returns the changes to be written.
+    pub fn release(&mut self, member: &Rc<str>, limits: &ShareLimits) -> Vec<StateBatch> {
+        let mut changes = Vec::new();
+        for (first, records) in &mut self.batches {
+            for (offset, record) in (*first..).zip(records) {
+                if record.state == RecordState::Acquired && record.member.as_ref() == Some(member) {
+                    change(record, offset, limits.given_back(record.delivery_count), &mut changes);
+                }
+            }
+        }
+        changes
+    }
+
+    /// Takes back what was locked for too long. Others can have it at once. Returns the changes to be written, which need no completion.
+    pub fn expire(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
+        let (mut changes, mut next) = (Vec::new(), None::<Micros>);
+        if self.next_lock.is_none_or(|at| at > now) {
+            return changes;
+        }
+        for (first, records) in &mut self.batches {
+            for (offset, record) in (*first..).zip(records).filter(|(_, record)| record.state == RecordState::Acquired) {
+                if record.locked_until > now {
+                    next = Some(next.map_or(record.locked_until, |at| at.min(record.locked_until)));
+                    continue;
+                }
+                change(record, offset, limits.given_back(record.delivery_count), &mut changes);
+                record.take_effect();
+            }
+        }
+        self.next_lock = next;
+        changes
+    }
+
+    /// Changes are written, or couldn't be. Returns whether the start offset has moved.
+    pub fn written(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
+        for batch in changes {
+            for offset in batch.first..=batch.last {
+                let Some(record) = self.record_mut(offset).filter(|record| record.is_changing) else { continue };
+                record.is_changing = false;
+                let former = record.former.take();
+                if !done && record.locked_until > now {
+                    (record.state, record.member) = (RecordState::Acquired, former);
+                    let at = record.locked_until;
+                    self.expect_lock(at);
+                } else if !done {
+                    record.state = limits.given_back(record.delivery_count);
+                }
+            }
+        }
+        done && self.advance_start()
+    }
+
+    /// Records have reached the dead-letter queue. Returns the changes to be written, which need no completion.
+    pub fn archive(&mut self, first: i64, last: i64) -> Vec<StateBatch> {
+        let mut changes = Vec::new();
+        for offset in first..=last {
+            if let Some(record) = self.record_mut(offset).filter(|record| record.state == RecordState::Archiving) {
+                change(record, offset, RecordState::Archived, &mut changes);
+                record.take_effect();
+            }
+        }
+        changes
+    }
+
+    /// Moves the start offset over settled records (SharePartition.maybeUpdateCachedStateAndOffsets). Returns whether it moved.
+    pub fn advance_start(&mut self) -> bool {
+        let start = self.start_offset;
+        let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
+        let open = records.into_iter().find(|(offset, r)| *offset >= start && (r.is_changing || !r.state.is_terminal()));
+        let Some(last) = self.last_cached() else { return false };
+        match open.map(|(offset, _)| offset) {
+            None => {
+                self.start_offset = self.start_offset.max(last + 1);
+                self.end_offset = self.start_offset;
+                self.batches.clear();
+            }
+            Some(open) => {
+                self.start_offset = open;
+                self.batches.retain(|first, records| first + records.len() as i64 > open);
+            }
+        }
+        self.start_offset > start
+    }
+
+    /// The log no longer has anything before `log_start` (SharePartition.updateCacheAndOffsets).
+    pub fn follow_log_start(&mut self, log_start: i64) {
+        if log_start <= self.start_offset {
+            return;
+        }
+        self.start_offset = log_start;
+        self.end_offset = self.end_offset.max(log_start);
+        self.batches.retain(|first, records| first + records.len() as i64 > log_start);
+        for (first, records) in &mut self.batches {
+            for (_, record) in (*first..).zip(records).filter(|(offset, record)| *offset < log_start && record.is_free()) {
+                record.state = RecordState::Archived;
+            }
+        }
+        self.advance_start();
+    }
+}
+
+/// Gives a record a new state, which counts once it is written.
+fn change(record: &mut InFlight, offset: i64, state: RecordState, changes: &mut Vec<StateBatch>) {
+    record.state = state;
+    record.former = record.member.take();
+    record.is_changing = true;
+    let delivery_count = record.delivery_count;
+    match changes.last_mut() {
+        Some(last) if last.last + 1 == offset && last.state == state && last.delivery_count == delivery_count => last.last = offset,
+        _ => changes.push(StateBatch { first: offset, last: offset, state, delivery_count }),
+    }
+}
+
+fn count(acquired: &[AcquiredRecords]) -> i64 {
+    acquired.iter().map(|records| records.last - records.first + 1).sum()
+}
+
+fn add(acquired: &mut Vec<AcquiredRecords>, first: i64, last: i64, delivery_count: i32) {
+    match acquired.last_mut() {
+        Some(before) if before.last + 1 == first && before.delivery_count == delivery_count => before.last = last,
+        _ => acquired.push(AcquiredRecords { first, last, delivery_count }),
+    }
+}

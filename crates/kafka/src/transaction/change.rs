@@ -1,0 +1,107 @@
+//! How a transaction changes from one state to the next (TransactionMetadata.prepare…).
+
+use crate::errors::ErrorCode;
+use crate::record::TopicPartition;
+use crate::record::coordinator::{ProducerIdAndEpoch, TransactionMetadata, TransactionState};
+use crate::sim::{MILLISECOND, Micros};
+use std::collections::BTreeSet;
+
+impl TransactionMetadata {
+    /// A transactional id that has no producer yet.
+    pub(super) fn new(producer_id: i64, timeout_ms: i32) -> Self {
+        TransactionMetadata {
+            producer: ProducerIdAndEpoch { id: producer_id, epoch: -1 },
+            previous_id: -1,
+            next_id: None,
+            last_epoch: -1,
+            timeout_ms,
+            state: TransactionState::Empty,
+            partitions: BTreeSet::new(),
+            started_at_ms: -1,
+            bumps_epoch: false,
+        }
+    }
+
+    /// From when on its coordinator may abort it; `None` without an open transaction.
+    pub fn aborted_from(&self) -> Option<Micros> {
+        let ends_at = (self.started_at_ms + i64::from(self.timeout_ms)) * MILLISECOND;
+        (self.state == TransactionState::Ongoing).then_some(ends_at)
+    }
+
+    /// The last epoch is kept back, so that a producer can always be fenced.
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.producer.epoch >= i16::MAX - 1
+    }
+
+    /// Whether a producer that names its id and epoch is still the latest one, or repeats a request whose response it never got.
+    pub(super) fn may_go_on(&self, known: ProducerIdAndEpoch) -> bool {
+        self.producer.epoch == -1 || known.id == self.producer.id || known.id == self.previous_id && known.epoch >= i16::MAX - 1
+    }
+
+    /// A new producer uses this transactional id, or one that is `known` goes on. It gets the next epoch, or a fresh id if there is none
+    /// (TransactionMetadata.prepareIncrementProducerEpoch, prepareProducerIdRotation).
+    pub(super) fn with_new_producer(
+        &self,
+        timeout_ms: i32,
+        known: Option<ProducerIdAndEpoch>,
+        fresh_id: Option<i64>,
+    ) -> Result<Self, ErrorCode> {
+        let last_epoch = if known.is_some() { self.producer.epoch } else { -1 };
+        let (producer, last_epoch) = match (fresh_id, known) {
+            (Some(id), _) => (ProducerIdAndEpoch { id, epoch: 0 }, last_epoch),
+            (None, Some(known)) if self.producer.epoch != -1 && known.epoch != self.producer.epoch => {
+                if known.epoch != self.last_epoch {
+                    return Err(ErrorCode::ProducerFenced);
+                }
+                (self.producer, self.last_epoch)
+            }
+            (None, _) => (ProducerIdAndEpoch { epoch: self.producer.epoch.saturating_add(1), ..self.producer }, last_epoch),
+        };
+        let previous_id = if producer.id == self.producer.id { self.previous_id } else { self.producer.id };
+        Ok(TransactionMetadata { producer, previous_id, last_epoch, ..TransactionMetadata::new(producer.id, timeout_ms) })
+    }
+
+    pub(super) fn with_partitions(&self, now_ms: i64, partitions: &[TopicPartition]) -> Self {
+        let mut next = self.clone();
+        if self.state != TransactionState::Ongoing {
+            next.state = TransactionState::Ongoing;
+            next.started_at_ms = now_ms;
+        }
+        next.partitions.extend(partitions.iter().cloned());
+        next
+    }
+
+    /// The outcome is decided, in an epoch of its own. `next_id` is for the producer if its epochs are used up.
+    pub(super) fn prepared(&self, commit: bool, next_id: Option<i64>) -> Self {
+        TransactionMetadata {
+            producer: ProducerIdAndEpoch { epoch: self.producer.epoch.saturating_add(1), ..self.producer },
+            last_epoch: self.producer.epoch,
+            next_id,
+            bumps_epoch: true,
+            ..self.prepared_in_same_epoch(commit)
+        }
+    }
+
+    /// The outcome is decided for a producer that doesn't learn of new epochs.
+    pub(super) fn prepared_in_same_epoch(&self, commit: bool) -> Self {
+        let state = if commit { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
+        TransactionMetadata { state, bumps_epoch: false, ..self.clone() }
+    }
+
+    /// Every partition has its marker.
+    pub(super) fn completed(&self) -> Self {
+        let (producer, previous_id) = match self.next_id {
+            Some(id) => (ProducerIdAndEpoch { id, epoch: 0 }, self.producer.id),
+            None => (self.producer, self.previous_id),
+        };
+        let committed = self.state == TransactionState::PrepareCommit;
+        TransactionMetadata {
+            producer,
+            previous_id,
+            next_id: None,
+            state: if committed { TransactionState::CompleteCommit } else { TransactionState::CompleteAbort },
+            partitions: BTreeSet::new(),
+            ..self.clone()
+        }
+    }
+}

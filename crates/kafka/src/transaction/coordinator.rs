@@ -1,0 +1,492 @@
+//! A broker's transaction coordinator: the transactions in those partitions of `__transaction_state` that the broker leads.
+//!
+//! Like the group coordinator it never touches a log. Every change is written first and takes effect once it is committed; until then the
+//! transaction is pending, and whoever asks gets CONCURRENT_TRANSACTIONS.
+
+use super::config::TransactionConfig;
+use crate::errors::ErrorCode;
+use crate::fact::{Fact, TransactionEnd};
+use crate::group;
+use crate::group::effects::{Append, AppendId};
+use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
+use crate::record::coordinator::{CoordinatorRecord, ProducerIdAndEpoch, TransactionMetadata, TransactionState};
+use crate::record::{Record, TopicPartition};
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, SortedMap};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// What a handler asks its broker to do.
+#[derive(Debug, Default)]
+pub struct TransactionEffects {
+    pub answers: Vec<(Ticket, TransactionResponse)>,
+    pub appends: Vec<Append>,
+    /// To be written by the leaders of their partitions.
+    pub markers: Vec<EndMarkers>,
+    pub facts: Vec<Fact>,
+    /// A producer id was needed, and there was none.
+    pub lacks_producer_id: bool,
+    /// The end of a transaction couldn't be written. Call [`TransactionCoordinator::complete_all`] later.
+    pub retry: bool,
+}
+
+/// A transactional id.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Transaction {
+    metadata: TransactionMetadata,
+    /// A change is being written.
+    pending: bool,
+}
+
+impl Transaction {
+    /// Whether others have to wait. Until all markers are written, the transaction's end is such a change too (TransactionMetadata.prepareComplete).
+    fn is_changing(&self) -> bool {
+        self.pending || self.metadata.state.is_prepared()
+    }
+}
+
+/// Why a change is written.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+enum Purpose {
+    NewProducer(Ticket),
+    Partitions(Ticket),
+    /// The outcome is decided.
+    Prepare(Asker),
+    Complete,
+}
+
+/// Who wants a transaction to end.
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
+enum Asker {
+    /// Its producer.
+    Producer(Ticket),
+    /// Its successor, which has to ask again once it has ended.
+    Successor(Ticket),
+    /// Nobody: it took too long.
+    Timeout,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Write {
+    id: Rc<str>,
+    partition: i32,
+    metadata: TransactionMetadata,
+    purpose: Purpose,
+}
+
+type Changed = Result<(TransactionMetadata, Purpose), ErrorCode>;
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct TransactionCoordinator {
+    config: TransactionConfig,
+    /// The partitions of `__transaction_state` that the broker leads, with their leader epochs.
+    led: SortedMap<i32, i32>,
+    transactions: SortedMap<Rc<str>, Transaction>,
+    writes: SortedMap<AppendId, Write>,
+    next_append: u64,
+}
+
+impl TransactionCoordinator {
+    pub fn new(config: TransactionConfig) -> Self {
+        TransactionCoordinator { config, led: SortedMap::new(), transactions: SortedMap::new(), writes: SortedMap::new(), next_append: 0 }
+    }
+
+    /// The transactional ids that this broker coordinates.
+    pub fn transactions(&self) -> impl Iterator<Item = (&Rc<str>, &TransactionMetadata)> {
+        self.transactions.iter().map(|(id, transaction)| (id, &transaction.metadata))
+    }
+
+    /// The transaction of an id, if this broker coordinates it.
+    pub fn get(&self, id: &str) -> Result<Option<&TransactionMetadata>, ErrorCode> {
+        Ok(self.known(id)?.map(|transaction| &transaction.metadata))
+    }
+
+    fn partition_for(&self, id: &str) -> i32 {
+        group::partition_for(id, u32::try_from(self.config.num_partitions).unwrap_or(0)) as i32
+    }
+
+    /// Loads the transactions of a partition that the broker now leads, and goes on with those that were about to end.
+    pub fn load<'r>(&mut self, partition: i32, leader_epoch: i32, records: impl Iterator<Item = &'r Record>, out: &mut TransactionEffects) {
+        self.unload(partition);
+        self.led.insert(partition, leader_epoch);
+        for record in records {
+            if let Some(CoordinatorRecord::Transaction { id, metadata }) = record.coordinator.as_deref() {
+                self.transactions.insert(id.clone(), Transaction { metadata: metadata.clone(), pending: false });
+            }
+        }
+        let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
+        for id in prepared.iter().filter(|id| self.partition_for(id) == partition) {
+            self.send_markers(id, out);
+        }
+    }
+
+    /// The broker no longer leads a partition: waiting requests get NOT_COORDINATOR, and the transactions are forgotten.
+    pub fn resign(&mut self, partition: i32, out: &mut TransactionEffects) {
+        self.led.remove(&partition);
+        for (_, write) in self.writes.iter().filter(|(_, write)| write.partition == partition) {
+            refuse(&write.purpose, ErrorCode::NotCoordinator, out);
+        }
+        self.unload(partition);
+    }
+
+    fn unload(&mut self, partition: i32) {
+        self.writes.retain(|_, write| write.partition != partition);
+        let mut transactions = std::mem::take(&mut self.transactions);
+        transactions.retain(|id, _| self.partition_for(id) != partition);
+        self.transactions = transactions;
+    }
+
+    /// Handles what concerns a transactional id; brokers do the rest themselves. `fresh_id` gives a new producer id if the broker has one.
+    pub fn on_request(
+        &mut self,
+        now: Micros,
+        ticket: Ticket,
+        request: &TransactionRequest,
+        fresh_id: &mut dyn FnMut() -> Option<i64>,
+        out: &mut TransactionEffects,
+    ) {
+        let (id, changed) = match request {
+            TransactionRequest::InitProducerId { id, timeout_ms, known } => {
+                (id, self.init_producer(ticket, id, *timeout_ms, *known, fresh_id))
+            }
+            TransactionRequest::AddPartitions { id, producer, verify_only: true, partitions } => {
+                let (error, missing) = match self.missing(id, *producer, partitions) {
+                    Ok(missing) => (ErrorCode::None, missing),
+                    Err(error) => (error, Vec::new()),
+                };
+                return out.answers.push((ticket, TransactionResponse::AddPartitions { error, missing }));
+            }
+            TransactionRequest::AddPartitions { id, producer, partitions, .. } => {
+                (id, self.add_partitions(now, ticket, id, *producer, partitions))
+            }
+            TransactionRequest::EndTxn { id, producer, commit, bumps_epoch: true } => {
+                (id, self.end(now, ticket, id, *producer, *commit, fresh_id))
+            }
+            TransactionRequest::EndTxn { id, producer, commit, .. } => (id, self.end_in_same_epoch(ticket, id, *producer, *commit)),
+            TransactionRequest::FindCoordinator { .. } | TransactionRequest::WriteMarkers(_) => return,
+        };
+        match changed {
+            Ok((metadata, purpose)) => self.write(now, id, metadata, purpose, out),
+            Err(error) => {
+                out.lacks_producer_id |= error == ErrorCode::CoordinatorLoadInProgress;
+                let repeated = self.transactions.get(id).map(|transaction| transaction.metadata.producer).filter(|_| error.is_none());
+                let answer = match request {
+                    TransactionRequest::AddPartitions { .. } => TransactionResponse::AddPartitions { error, missing: Vec::new() },
+                    _ => TransactionResponse::Producer { error, producer: repeated },
+                };
+                out.answers.push((ticket, answer));
+            }
+        }
+    }
+
+    fn known(&self, id: &str) -> Result<Option<&Transaction>, ErrorCode> {
+        if id.is_empty() {
+            return Err(ErrorCode::InvalidRequest);
+        }
+        if !self.led.contains_key(&self.partition_for(id)) {
+            return Err(ErrorCode::NotCoordinator);
+        }
+        Ok(self.transactions.get(id))
+    }
+
+    /// TransactionCoordinator.handleInitProducerId.
+    fn init_producer(
+        &mut self,
+        ticket: Ticket,
+        id: &Rc<str>,
+        timeout_ms: i32,
+        known: Option<ProducerIdAndEpoch>,
+        fresh_id: &mut dyn FnMut() -> Option<i64>,
+    ) -> Changed {
+        if !(1..=self.config.max_timeout_ms).contains(&timeout_ms) {
+            return Err(ErrorCode::InvalidTransactionTimeout);
+        }
+        if self.known(id)?.is_none() {
+            let producer_id = fresh_id().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
+            self.transactions
+                .insert(id.clone(), Transaction { metadata: TransactionMetadata::new(producer_id, timeout_ms), pending: false });
+        }
+        let Some(Transaction { metadata, pending: false }) = self.transactions.get(id) else {
+            return Err(ErrorCode::ConcurrentTransactions);
+        };
+        if known.is_some_and(|known| !metadata.may_go_on(known)) {
+            return Err(ErrorCode::ProducerFenced);
+        }
+        match metadata.state {
+            TransactionState::PrepareCommit | TransactionState::PrepareAbort => Err(ErrorCode::ConcurrentTransactions),
+            // The open transaction has to end first, in an epoch that fences its producer.
+            TransactionState::Ongoing => Ok((metadata.prepared(false, None), Purpose::Prepare(Asker::Successor(ticket)))),
+            _ => {
+                let needs_id = metadata.is_exhausted() && known.is_none_or(|known| known.epoch == metadata.producer.epoch);
+                let fresh_id = match needs_id {
+                    true => Some(fresh_id().ok_or(ErrorCode::CoordinatorLoadInProgress)?),
+                    false => None,
+                };
+                Ok((metadata.with_new_producer(timeout_ms, known, fresh_id)?, Purpose::NewProducer(ticket)))
+            }
+        }
+    }
+
+    /// TransactionCoordinator.handleAddPartitionsToTransaction.
+    fn add_partitions(
+        &self,
+        now: Micros,
+        ticket: Ticket,
+        id: &Rc<str>,
+        producer: ProducerIdAndEpoch,
+        partitions: &[TopicPartition],
+    ) -> Changed {
+        let transaction = self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+        if transaction.is_changing() {
+            return Err(ErrorCode::ConcurrentTransactions);
+        }
+        let metadata = &transaction.metadata;
+        if metadata.producer.id != producer.id {
+            return Err(ErrorCode::InvalidProducerIdMapping);
+        }
+        if metadata.producer.epoch != producer.epoch {
+            return Err(ErrorCode::ProducerFenced);
+        }
+        if metadata.state == TransactionState::Ongoing && partitions.iter().all(|partition| metadata.partitions.contains(partition)) {
+            return Err(ErrorCode::None);
+        }
+        Ok((metadata.with_partitions(now / MILLISECOND, partitions), Purpose::Partitions(ticket)))
+    }
+
+    /// The partitions that don't belong to the transaction (TransactionCoordinator.handleVerifyPartitionsInTransaction).
+    fn missing(&self, id: &str, producer: ProducerIdAndEpoch, partitions: &[TopicPartition]) -> Result<Vec<TopicPartition>, ErrorCode> {
+        let metadata = &self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?.metadata;
+        if metadata.producer.id != producer.id {
+            return Err(ErrorCode::InvalidProducerIdMapping);
+        }
+        if metadata.producer.epoch != producer.epoch {
+            return Err(ErrorCode::ProducerFenced);
+        }
+        if metadata.state.is_prepared() {
+            return Err(ErrorCode::ConcurrentTransactions);
+        }
+        Ok(partitions.iter().filter(|partition| !metadata.partitions.contains(*partition)).cloned().collect())
+    }
+
+    /// TransactionCoordinator.endTransactionWithTV1, for producers that keep their epoch.
+    fn end_in_same_epoch(&self, ticket: Ticket, id: &Rc<str>, producer: ProducerIdAndEpoch, commit: bool) -> Changed {
+        use TransactionState as S;
+        let transaction = self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+        let metadata = &transaction.metadata;
+        if metadata.producer.id != producer.id {
+            return Err(ErrorCode::InvalidProducerIdMapping);
+        }
+        if metadata.producer.epoch != producer.epoch {
+            return Err(ErrorCode::ProducerFenced);
+        }
+        match (metadata.state, commit) {
+            _ if transaction.pending => Err(ErrorCode::ConcurrentTransactions),
+            (S::Ongoing, _) => Ok((metadata.prepared_in_same_epoch(commit), Purpose::Prepare(Asker::Producer(ticket)))),
+            // It repeats its request.
+            (S::CompleteCommit, true) | (S::CompleteAbort, false) => Err(ErrorCode::None),
+            (S::PrepareCommit, true) | (S::PrepareAbort, false) => Err(ErrorCode::ConcurrentTransactions),
+            _ => Err(ErrorCode::InvalidTxnState),
+        }
+    }
+
+    /// TransactionCoordinator.endTransaction. A producer that repeats its request still has the epoch before the present one.
+    fn end(
+        &self,
+        now: Micros,
+        ticket: Ticket,
+        id: &Rc<str>,
+        producer: ProducerIdAndEpoch,
+        commit: bool,
+        fresh_id: &mut dyn FnMut() -> Option<i64>,
+    ) -> Changed {
+        use TransactionState as S;
+        let transaction = self.known(id)?.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+        if transaction.is_changing() {
+            return Err(ErrorCode::ConcurrentTransactions);
+        }
+        let metadata = &transaction.metadata;
+        let present = metadata.producer;
+        let rotated = metadata.previous_id == producer.id && producer.epoch == i16::MAX - 1 && present.epoch == 0;
+        let repeated = rotated || present.epoch == producer.epoch.saturating_add(1);
+        if present.id != producer.id && !rotated {
+            return Err(ErrorCode::InvalidProducerIdMapping);
+        }
+        let has_ended = matches!(metadata.state, S::CompleteCommit | S::CompleteAbort);
+        if present.epoch != producer.epoch && !(repeated && has_ended) {
+            return Err(ErrorCode::ProducerFenced);
+        }
+        match (metadata.state, commit) {
+            (S::Ongoing, _) => {}
+            (S::CompleteCommit, true) | (S::CompleteAbort, false) if repeated => return Err(ErrorCode::None),
+            // There may be nothing to abort, because nothing was written.
+            (S::Empty | S::CompleteCommit | S::CompleteAbort, false) if !repeated => {}
+            _ => return Err(ErrorCode::InvalidTxnState),
+        }
+        let next_id = match metadata.is_exhausted() {
+            true => Some(fresh_id().ok_or(ErrorCode::CoordinatorLoadInProgress)?),
+            false => None,
+        };
+        let mut prepared = metadata.prepared(commit, next_id);
+        if metadata.state != S::Ongoing {
+            prepared.started_at_ms = now / MILLISECOND;
+        }
+        Ok((prepared, Purpose::Prepare(Asker::Producer(ticket))))
+    }
+
+    /// Aborts the transactions that have taken longer than their producers' `transaction.timeout.ms`.
+    pub fn abort_timed_out(&mut self, now: Micros, out: &mut TransactionEffects) {
+        let is_late = |t: &Transaction| {
+            !t.pending
+                && t.metadata.state == TransactionState::Ongoing
+                && t.metadata.started_at_ms + i64::from(t.metadata.timeout_ms) < now / MILLISECOND
+        };
+        let late: Vec<_> = self.transactions.iter().filter(|(_, t)| is_late(t)).map(|(id, t)| (id.clone(), t.metadata.clone())).collect();
+        for (id, metadata) in late {
+            self.write(now, &id, metadata.prepared(false, None), Purpose::Prepare(Asker::Timeout), out);
+        }
+    }
+
+    // ---- writing
+
+    fn write(&mut self, now: Micros, id: &Rc<str>, metadata: TransactionMetadata, purpose: Purpose, out: &mut TransactionEffects) {
+        let Some(transaction) = self.transactions.get_mut(id) else { return };
+        transaction.pending = true;
+        self.next_append += 1;
+        let append = AppendId(self.next_append);
+        let partition = self.partition_for(id);
+        let record = Record {
+            id: None,
+            key: Some(id.clone()),
+            value: Some(text_of(&metadata).into()),
+            timestamp_ms: now / MILLISECOND,
+            coordinator: Some(Rc::new(CoordinatorRecord::Transaction { id: id.clone(), metadata: metadata.clone() })),
+        };
+        self.writes.insert(append, Write { id: id.clone(), partition, metadata, purpose });
+        out.appends.push(Append { id: append, partition, records: vec![record] });
+    }
+
+    /// A write is committed, so the change takes effect.
+    pub fn append_done(&mut self, now: Micros, append: AppendId, out: &mut TransactionEffects) {
+        let Some(Write { id, metadata, purpose, .. }) = self.writes.remove(&append) else { return };
+        let Some(transaction) = self.transactions.get_mut(&id) else { return };
+        let producer = metadata.producer;
+        let began = transaction.metadata.state != metadata.state;
+        let partitions: Vec<TopicPartition> = metadata.partitions.difference(&transaction.metadata.partitions).cloned().collect();
+        *transaction = Transaction { metadata, pending: false };
+        let none = ErrorCode::None;
+        match purpose {
+            Purpose::NewProducer(ticket) => {
+                out.answers.push((ticket, TransactionResponse::Producer { error: none, producer: Some(producer) }));
+            }
+            Purpose::Partitions(ticket) => {
+                out.facts.push(Fact::TransactionExtended { id, partitions, began });
+                out.answers.push((ticket, TransactionResponse::AddPartitions { error: none, missing: Vec::new() }));
+            }
+            Purpose::Prepare(asker) => {
+                let commit = transaction.metadata.state == TransactionState::PrepareCommit;
+                let next = transaction.metadata.completed().producer;
+                let by = match asker {
+                    Asker::Producer(ticket) => {
+                        out.answers.push((ticket, TransactionResponse::Producer { error: none, producer: Some(next) }));
+                        TransactionEnd::Asked
+                    }
+                    Asker::Successor(ticket) => {
+                        let error = ErrorCode::ConcurrentTransactions;
+                        out.answers.push((ticket, TransactionResponse::Producer { error, producer: None }));
+                        TransactionEnd::Fenced
+                    }
+                    Asker::Timeout => TransactionEnd::TimedOut,
+                };
+                out.facts.push(Fact::TransactionDecided { id: id.clone(), commit, by });
+                self.send_markers(&id, out);
+                self.complete(now, &id, out);
+            }
+            Purpose::Complete => {
+                let commit = transaction.metadata.state == TransactionState::CompleteCommit;
+                out.facts.push(Fact::TransactionCompleted { id, commit });
+            }
+        }
+    }
+
+    /// A write failed, so nothing changes. Only the end of a transaction is written again.
+    pub fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
+        let Some(Write { id, purpose, .. }) = self.writes.remove(&append) else { return };
+        if let Some(transaction) = self.transactions.get_mut(&id) {
+            transaction.pending = false;
+        }
+        // As in TransactionStateManager.appendTransactionToLog.
+        let error = match error {
+            ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
+            ErrorCode::MessageTooLarge => ErrorCode::UnknownServerError,
+            _ => ErrorCode::CoordinatorNotAvailable,
+        };
+        out.retry |= matches!(purpose, Purpose::Complete);
+        refuse(&purpose, error, out);
+    }
+
+    // ---- markers
+
+    fn send_markers(&self, id: &Rc<str>, out: &mut TransactionEffects) {
+        let Some(Transaction { metadata, .. }) = self.transactions.get(id) else { return };
+        let Some(coordinator_epoch) = self.led.get(&self.partition_for(id)) else { return };
+        out.markers.push(EndMarkers {
+            id: id.clone(),
+            producer: metadata.producer,
+            commit: metadata.state == TransactionState::PrepareCommit,
+            coordinator_epoch: *coordinator_epoch,
+            bumps_epoch: metadata.bumps_epoch,
+            partitions: metadata.partitions.iter().cloned().collect(),
+        });
+    }
+
+    /// Whether these markers still have to be written.
+    pub fn wants(&self, markers: &EndMarkers) -> bool {
+        let led = self.led.get(&self.partition_for(&markers.id)) == Some(&markers.coordinator_epoch);
+        let is_it = |t: &Transaction| t.metadata.state.is_prepared() && t.metadata.producer == markers.producer;
+        led && self.transactions.get(&markers.id).is_some_and(is_it)
+    }
+
+    /// Some partitions have their markers, or are gone.
+    pub fn markers_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut TransactionEffects) {
+        if self.wants(markers)
+            && let Some(transaction) = self.transactions.get_mut(&markers.id)
+        {
+            transaction.metadata.partitions.retain(|partition| !partitions.contains(partition));
+            self.complete(now, &markers.id, out);
+        }
+    }
+
+    /// Ends a transaction once every partition has its marker.
+    fn complete(&mut self, now: Micros, id: &Rc<str>, out: &mut TransactionEffects) {
+        if let Some(Transaction { metadata, pending: false }) = self.transactions.get(id)
+            && metadata.state.is_prepared()
+            && metadata.partitions.is_empty()
+        {
+            self.write(now, id, metadata.completed(), Purpose::Complete, out);
+        }
+    }
+
+    /// Tries again to end the transactions whose last write failed.
+    pub fn complete_all(&mut self, now: Micros, out: &mut TransactionEffects) {
+        let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
+        for id in prepared {
+            self.complete(now, &id, out);
+        }
+    }
+}
+
+fn refuse(purpose: &Purpose, error: ErrorCode, out: &mut TransactionEffects) {
+    match purpose {
+        Purpose::NewProducer(ticket) | Purpose::Prepare(Asker::Producer(ticket) | Asker::Successor(ticket)) => {
+            out.answers.push((*ticket, TransactionResponse::Producer { error, producer: None }));
+        }
+        Purpose::Partitions(ticket) => out.answers.push((*ticket, TransactionResponse::AddPartitions { error, missing: Vec::new() })),
+        Purpose::Prepare(Asker::Timeout) | Purpose::Complete => {}
+    }
+}
+
+fn text_of(metadata: &TransactionMetadata) -> String {
+    let partitions: Vec<String> = metadata.partitions.iter().map(TopicPartition::to_string).collect();
+    let ProducerIdAndEpoch { id, epoch } = metadata.producer;
+    format!("{} producer={id} epoch={epoch} partitions={}", metadata.state.name(), partitions.join(","))
+}

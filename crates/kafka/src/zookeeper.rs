@@ -1,0 +1,279 @@
+//! ZooKeeper: sessions, ephemeral nodes, watches, and the nodes that outlive them.
+
+use crate::effect::{Effects, Incoming};
+use crate::fact::Fact;
+use crate::metadata::MetadataImage;
+use crate::metadata::znodes::{ZkWrite, registration};
+use crate::protocol::zk::{Seen, ZkRequest, ZkResponse};
+use crate::protocol::{Request, Response};
+use crate::record::Topic;
+use crate::timer::{Timer, ZooKeeperTimer};
+use crate::sim::network::Ticket;
+use crate::sim::{MILLISECOND, Micros, NodeId};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// ZooKeeper's node.
+pub const ZOOKEEPER: NodeId = NodeId(-2);
+
+/// `tickTime`: sessions expire at multiples of it (ZooKeeper's ExpiryQueue).
+const TICK: Micros = 500 * MILLISECOND;
+
+/// A client's session, which survives lost connections and a restart of ZooKeeper.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Session {
+    pub id: u64,
+    pub client: NodeId,
+    pub timeout: Micros,
+    /// When it expires unless the client sends something.
+    pub expires_at: Micros,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+struct Waiting {
+    ticket: Ticket,
+    session: u64,
+    seen: Seen,
+}
+
+/// One server that stands for the whole ensemble.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct ZooKeeper {
+    pub running: bool,
+    /// Brokers, topics, partition states and configurations.
+    pub image: Rc<MetadataImage>,
+    /// The broker that owns `/controller`, and its session.
+    pub controller: Option<(i32, u64)>,
+    /// `/controller_epoch`.
+    pub controller_epoch: i32,
+    /// The oldest comes first.
+    pub sessions: Vec<Session>,
+    deletions: Vec<Topic>,
+    log_dirs: Vec<i32>,
+    seen: Seen,
+    zxid: i64,
+    last_session: u64,
+    last_writes: Option<Rc<[ZkWrite]>>,
+    waiting: Vec<Waiting>,
+    armed: bool,
+}
+
+impl ZooKeeper {
+    /// Starts the process, and with it every session anew (ZooKeeper's SessionTrackerImpl).
+    pub fn start(&mut self, now: Micros, out: &mut Effects) {
+        self.running = true;
+        out.fact(Fact::Started);
+        for session in &mut self.sessions {
+            session.expires_at = end_of(now, session.timeout);
+        }
+        self.arm(out);
+    }
+
+    /// The process died; nodes and sessions are on its disk.
+    pub fn crash(&mut self) {
+        self.running = false;
+        self.waiting.clear();
+        self.armed = false;
+    }
+
+    pub fn stop(&mut self, out: &mut Effects) {
+        out.exit();
+    }
+
+    pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
+        let Request::Zk(request) = &*incoming.request else {
+            out.hang_up(incoming.ticket, true);
+            return;
+        };
+        let ticket = incoming.ticket;
+        let session = match request {
+            ZkRequest::Connect { session: 0, timeout } => {
+                self.last_session += 1;
+                let session =
+                    Session { id: self.last_session, client: incoming.from, timeout: *timeout, expires_at: end_of(now, *timeout) };
+                out.answer(ticket, Response::Zk(Box::new(ZkResponse::Session { session: session.id })));
+                self.sessions.push(session);
+                self.arm(out);
+                return;
+            }
+            request => request.session(),
+        };
+        let Some(found) = self.sessions.iter_mut().find(|s| s.id == session) else {
+            out.answer(ticket, Response::Zk(Box::new(ZkResponse::Expired)));
+            return;
+        };
+        found.expires_at = end_of(now, found.timeout);
+        let answer = match request {
+            ZkRequest::Connect { .. } => ZkResponse::Session { session },
+            ZkRequest::Close { .. } => {
+                self.end(session, false, out);
+                ZkResponse::Closed
+            }
+            ZkRequest::Register { broker, rack, .. } => self.register(session, *broker, rack.clone(), out),
+            ZkRequest::Elect { broker, .. } => self.elect(session, *broker, out),
+            ZkRequest::Ping { seen, max_wait, .. } => {
+                if *seen == self.seen {
+                    self.waiting.push(Waiting { ticket, session, seen: *seen });
+                    out.wake(now + *max_wait, Timer::ZooKeeper(ZooKeeperTimer::PingDue(ticket)));
+                    return;
+                }
+                self.watched()
+            }
+            ZkRequest::LogDirFailed { broker, .. } => {
+                self.zxid += 1;
+                self.seen.log_dirs = self.zxid;
+                self.log_dirs.push(*broker);
+                ZkResponse::Noted
+            }
+            ZkRequest::Multi { controller_epoch, writes, .. } => self.write(*controller_epoch, writes),
+        };
+        out.answer(ticket, Response::Zk(Box::new(answer)));
+        self.notify(out);
+    }
+
+    pub fn on_timer(&mut self, now: Micros, timer: ZooKeeperTimer, out: &mut Effects) {
+        if !self.running {
+            return;
+        }
+        match timer {
+            ZooKeeperTimer::Expire => {
+                self.armed = false;
+                let expired: Vec<u64> = self.sessions.iter().filter(|s| s.expires_at <= now).map(|s| s.id).collect();
+                for session in expired {
+                    self.end(session, true, out);
+                }
+                self.notify(out);
+                self.arm(out);
+            }
+            ZooKeeperTimer::PingDue(ticket) => {
+                if let Some(at) = self.waiting.iter().position(|w| w.ticket == ticket) {
+                    self.waiting.remove(at);
+                    out.answer(ticket, Response::Zk(Box::new(self.watched())));
+                }
+            }
+        }
+    }
+
+    fn arm(&mut self, out: &mut Effects) {
+        if !self.armed
+            && let Some(at) = self.sessions.iter().map(|s| s.expires_at).min()
+        {
+            self.armed = true;
+            out.wake(at, Timer::ZooKeeper(ZooKeeperTimer::Expire));
+        }
+    }
+
+    fn watched(&self) -> ZkResponse {
+        let controller = self.controller.map_or(-1, |(broker, _)| broker);
+        ZkResponse::Watched { controller, seen: self.seen, image: self.image.clone(), log_dirs: self.log_dirs.clone() }
+    }
+
+    /// Triggers the watches whose nodes have changed.
+    fn notify(&mut self, out: &mut Effects) {
+        for waiting in std::mem::take(&mut self.waiting) {
+            if waiting.seen == self.seen {
+                self.waiting.push(waiting);
+            } else {
+                out.answer(waiting.ticket, Response::Zk(Box::new(self.watched())));
+            }
+        }
+    }
+
+    /// Ends a session, and deletes its ephemeral nodes.
+    fn end(&mut self, session: u64, expired: bool, out: &mut Effects) {
+        let silent = self.sessions.iter().find(|s| s.id == session && expired).map(|s| s.timeout);
+        self.sessions.retain(|s| s.id != session);
+        let gone: Vec<i32> = self.image.brokers.iter().filter(|(_, b)| b.incarnation == session).map(|(id, _)| *id).collect();
+        for broker in gone {
+            self.zxid += 1;
+            self.seen.brokers = self.zxid;
+            Rc::make_mut(&mut self.image).brokers.remove(&broker);
+            out.fact(Fact::SessionEnded { broker, silent });
+        }
+        if self.controller.is_some_and(|(_, of)| of == session) {
+            self.zxid += 1;
+            self.seen.controller = self.zxid;
+            self.controller = None;
+        }
+        for waiting in std::mem::take(&mut self.waiting) {
+            if waiting.session == session {
+                // It learns that its session ended when it connects again.
+                out.hang_up(waiting.ticket, true);
+            } else {
+                self.waiting.push(waiting);
+            }
+        }
+    }
+
+    fn register(&mut self, session: u64, broker: i32, rack: Option<Rc<str>>, out: &mut Effects) -> ZkResponse {
+        match self.image.brokers.get(&broker) {
+            Some(there) if there.incarnation != session => return ZkResponse::NodeExists,
+            Some(_) => {}
+            None => {
+                self.zxid += 1;
+                self.seen.brokers = self.zxid;
+                Rc::make_mut(&mut self.image).brokers.insert(broker, registration(session, self.zxid, rack));
+                out.fact(Fact::BrokerRegistered { broker, epoch: self.zxid });
+            }
+        }
+        let epoch = self.image.brokers.get(&broker).map_or(-1, |b| b.epoch);
+        ZkResponse::Registered { epoch, image: self.image.clone() }
+    }
+
+    fn elect(&mut self, session: u64, broker: i32, out: &mut Effects) -> ZkResponse {
+        match self.controller {
+            Some((_, of)) if of != session => return ZkResponse::NotElected,
+            Some(_) => {}
+            None => {
+                self.zxid += 1;
+                self.seen.controller = self.zxid;
+                self.controller = Some((broker, session));
+                self.controller_epoch += 1;
+                out.fact(Fact::ControllerElected { broker, epoch: self.controller_epoch });
+            }
+        }
+        ZkResponse::Elected {
+            controller_epoch: self.controller_epoch,
+            seen: self.seen,
+            image: self.image.clone(),
+            deletions: self.deletions.clone(),
+        }
+    }
+
+    fn write(&mut self, controller_epoch: i32, writes: &Rc<[ZkWrite]>) -> ZkResponse {
+        if controller_epoch != self.controller_epoch {
+            return ZkResponse::ControllerMoved;
+        }
+        if self.last_writes.as_ref() == Some(writes) {
+            // The response was lost, and the client repeats its request.
+            return ZkResponse::Written;
+        }
+        let mut image = self.image.clone();
+        for write in writes.iter() {
+            if !write.fits(&image) {
+                return ZkResponse::ControllerMoved;
+            }
+            write.apply(Rc::make_mut(&mut image));
+        }
+        self.image = image;
+        self.last_writes = Some(writes.clone());
+        for write in writes.iter() {
+            self.zxid += 1;
+            match write {
+                ZkWrite::Config { .. } => self.seen.configs = self.zxid,
+                ZkWrite::ForgetLogDirs => self.log_dirs.clear(),
+                ZkWrite::DeleteTopic { topic } if !self.deletions.contains(topic) => self.deletions.push(topic.clone()),
+                ZkWrite::RemoveTopic { topic } => {
+                    self.deletions.retain(|t| t != topic);
+                    self.seen.configs = self.zxid;
+                }
+                _ => {}
+            }
+        }
+        ZkResponse::Written
+    }
+}
+
+fn end_of(now: Micros, timeout: Micros) -> Micros {
+    ((now + timeout) / TICK + 1) * TICK
+}

@@ -1,0 +1,112 @@
+//! One thing that could have been different in a run, as a line: `acks=all`, `p1 acks=0`, `without stop 1`, `kill 1 instead of stop 1`.
+
+use crate::world::error::{LineError};
+use super::Recorded;
+use super::group_protocol::GroupProtocol;
+use crate::world::apply::Refusal;
+use crate::world::command::Command;
+use crate::world::grammar::{Expected, ParseError};
+use std::fmt;
+use std::rc::Rc;
+
+/// What can follow `twin` in the console, and a file in `kafka-playground compare`.
+pub const EXAMPLES: &[&str] = &["acks=all", "p1 acks=0", "profile=3.9-zk", "without kill 1", "stop 1 instead of kill 1"];
+
+const WITHOUT: &str = "without ";
+const INSTEAD_OF: &str = " instead of ";
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Change {
+    /// A setting has another value, such as `acks=all`; with `of`, only that of this client or topic.
+    Setting { of: Option<Rc<str>>, setting: Rc<str> },
+    /// The members of a group have another protocol.
+    Protocol { group: Rc<str>, protocol: GroupProtocol },
+    /// The latest command that reads so isn't given.
+    Without(Rc<Command>),
+    /// Another command is given in the place of the latest one that reads so.
+    Instead { of: Rc<Command>, command: Rc<Command> },
+}
+
+impl Change {
+    pub fn setting(setting: impl Into<Rc<str>>) -> Change {
+        Change::Setting { of: None, setting: setting.into() }
+    }
+
+    /// Reads a change of a run with these commands. A setting that nothing in it has, or a command that it never had, is an error.
+    pub fn parse(line: &str, run: &[Recorded]) -> Result<Change, LineError> {
+        let line = line.trim();
+        // Spaces in place of what stands before it keep the columns in errors right.
+        let padded = |part: &str, before: usize| " ".repeat(before) + part;
+        let command = |part: &str, before: usize| Command::parse(&padded(part, before)).map(Rc::new).map_err(LineError::Unreadable);
+        let (change, found, at, expected) = if let Some(command_line) = line.strip_prefix(WITHOUT) {
+            (Change::Without(command(command_line, WITHOUT.len())?), command_line, WITHOUT.len(), Expected::OfThisRun)
+        } else if let Some((other, of)) = line.split_once(INSTEAD_OF) {
+            let at = other.chars().count() + INSTEAD_OF.len();
+            (Change::Instead { of: command(of, at)?, command: command(other, 0)? }, of, at, Expected::OfThisRun)
+        } else {
+            let (of, setting) = line.split_once(' ').filter(|(of, _)| !of.contains('=')).unzip();
+            let setting = setting.unwrap_or(line).trim();
+            (Change::Setting { of: of.map(Rc::from), setting: setting.into() }, line, 0, Expected::Change)
+        };
+        let unknown = || ParseError { column: at + 1, found: found.to_owned(), expected, nearest: None };
+        let first = change.first(run).and_then(|first| run.get(first)).ok_or_else(|| LineError::Unreadable(unknown()))?;
+        match change.of(&first.command) {
+            // The rest of its line is not what was typed.
+            Err(error) => Err(LineError::Unreadable(ParseError { column: 1, ..error })),
+            Ok(other) => match other.and_then(|command| command.config_error()) {
+                Some(error) => Err(LineError::Refused(Refusal::Config(error))),
+                None => Ok(change),
+            },
+        }
+    }
+
+    /// The first command of a run that it is about, by its index.
+    pub(super) fn first(&self, run: &[Recorded]) -> Option<usize> {
+        match self {
+            Change::Setting { of, setting } => run.iter().position(|recorded| recorded.command.with(of.as_deref(), setting).is_some()),
+            Change::Protocol { group, protocol } => run.iter().position(|recorded| protocol.given_to(group, &recorded.command).is_some()),
+            Change::Without(command) | Change::Instead { of: command, .. } => run.iter().rposition(|recorded| recorded.command == *command),
+        }
+    }
+
+    /// What the run itself says in the place of a setting, if it says that.
+    pub fn before(&self, run: &[Recorded]) -> Option<String> {
+        let Change::Setting { setting, .. } = self else { return None };
+        let (name, _) = setting.split_once('=')?;
+        let value = run.get(self.first(run)?)?.command.setting(name)?;
+        Some(format!("{name}={value}"))
+    }
+
+    /// Whether it is about a single command, and not about all that fit.
+    pub(super) fn is_single(&self) -> bool {
+        matches!(self, Change::Without(_) | Change::Instead { .. })
+    }
+
+    /// What becomes of a command: itself, another one or none.
+    pub(crate) fn of(&self, command: &Rc<Command>) -> Result<Option<Rc<Command>>, ParseError> {
+        let other = match self {
+            Change::Setting { of, setting } => command.with(of.as_deref(), setting).transpose()?,
+            Change::Protocol { group, protocol } => protocol.given_to(group, command),
+            Change::Without(without) if without == command => return Ok(None),
+            Change::Instead { of, command: other } if of == command => return Ok(Some(other.clone())),
+            Change::Without(_) | Change::Instead { .. } => None,
+        };
+        // What was so already is no other command.
+        Ok(Some(other.filter(|other| *other != **command).map_or_else(|| command.clone(), Rc::new)))
+    }
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Change::Setting { of: None, setting } => f.write_str(setting),
+            Change::Setting { of: Some(of), setting } => write!(f, "{of} {setting}"),
+            Change::Protocol { protocol, .. } => {
+                let [protocol, assignor] = protocol.configs().map(|(name, value)| format!("{name}={value}"));
+                write!(f, "{protocol} {assignor}")
+            }
+            Change::Without(command) => write!(f, "{WITHOUT}{command}"),
+            Change::Instead { of, command } => write!(f, "{command}{INSTEAD_OF}{of}"),
+        }
+    }
+}

@@ -1,0 +1,387 @@
+//! Compares two runs: what only one of them has, and how both went. Times alone are no difference.
+
+mod records;
+
+use super::Lab;
+use super::group_protocol::client_of;
+use super::why::explains;
+use crate::kafka::fact::{Fact, Kind, Subject};
+use crate::kafka::record::{TopicPartition, is_internal};
+use crate::sim::{Micros, NodeId, Origin, SECOND};
+use crate::world::account::{Account, Client, Report, Wait};
+use crate::world::trace::{Cause, Entry};
+use crate::world::{Cluster, FIRST_CLIENT, World, canon};
+use records::Records;
+pub use records::SentAgain;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::rc::Rc;
+
+/// What may come up to so much later in the other run, after its end.
+const LATE: Micros = SECOND;
+
+/// One of two runs: `A` is the one that is looked at, and `B` its twin or another recording.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Side {
+    A,
+    B,
+}
+
+impl Side {
+    pub fn other(self) -> Side {
+        if self == Side::A { Side::B } else { Side::A }
+    }
+}
+
+/// How a run went, in the figures that people compare.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Outcome {
+    pub acknowledged: u64,
+    /// Acknowledged records that are gone.
+    pub lost: u64,
+    pub stored_twice: u64,
+    /// Records that a group read again.
+    pub read_twice: u64,
+    /// The longest time in which no broker led a partition.
+    pub leaderless: Micros,
+    /// The longest that a record waited for its ack.
+    pub slowest_ack: Micros,
+}
+
+impl Outcome {
+    pub fn of(report: &Report) -> Outcome {
+        let groups = report.clients.iter().filter(|client| matches!(client.client, Client::Group(_)));
+        Outcome {
+            acknowledged: report.all(|tally| tally.acknowledged),
+            lost: report.lost(),
+            stored_twice: report.all(|tally| tally.stored_twice),
+            read_twice: groups.map(|client| client.tally.read_twice).sum(),
+            leaderless: report.leaderless,
+            slowest_ack: report.clients.iter().filter_map(|client| client.tally.unanswered.as_ref()).map(Wait::lasts).max().unwrap_or(0),
+        }
+    }
+
+    /// Whether people would call both the same.
+    pub fn is_like(&self, other: &Outcome) -> bool {
+        let counts = |of: &Outcome| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
+        counts(self) == counts(other) && !differ(self.leaderless, other.leaderless) && !differ(self.slowest_ack, other.slowest_ack)
+    }
+}
+
+/// Whether one time is so much longer than another that it isn't chance: at least twice as long, and 10 ms longer.
+pub fn differ(one: Micros, other: Micros) -> bool {
+    let (short, long) = (one.min(other), one.max(other));
+    long >= 2 * short && long - short >= SECOND / 100
+}
+
+/// How a fact of one run differs from all that the other has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Contrast {
+    /// The other doesn't say it.
+    OnlyHere,
+    /// Both have this ack, but here the record wasn't committed yet.
+    EarlyAck,
+    /// Only here does a program outside write with these `acks`.
+    Acks(i16),
+    /// Both have this producer's records, but from this offset on in another order.
+    Order {
+        producer: NodeId,
+        offset: i64,
+        /// It sent them in another order, too.
+        is_sent_so: bool,
+    },
+    /// The other lost this record.
+    SentAgain(SentAgain),
+}
+
+/// Something that only one of two runs has.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Difference {
+    pub side: Side,
+    /// The number of its fact in that run.
+    pub number: u64,
+    pub entry: Rc<Entry>,
+    pub contrast: Contrast,
+    /// What the other run has in its place.
+    pub instead: Option<Rc<Entry>>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Comparison {
+    /// How A went, and how B did.
+    pub outcomes: [Outcome; 2],
+    /// The first one first. Of what happens to records, only the first of each sort is here: the others follow from it.
+    pub differences: Vec<Difference>,
+    /// The change has only just taken effect. What came of it is no difference yet, because the other run may still do the same.
+    pub is_change_recent: bool,
+}
+
+/// Why two recordings can't be compared: each has topics, but none that the other has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NothingInCommon(pub [Vec<Rc<str>>; 2]);
+
+impl Comparison {
+    /// Whether two recordings have anything in common.
+    ///
+    /// # Errors
+    /// The topics of both, if not.
+    pub fn is_possible(runs: [&Lab; 2]) -> Result<(), NothingInCommon> {
+        let topics = runs.map(|run| {
+            let topics = run.world().metadata().into_iter().flat_map(|image| image.topics.keys());
+            topics.filter(|topic| !is_internal(topic)).cloned().collect::<Vec<Rc<str>>>()
+        });
+        let is_common = topics[0].iter().any(|topic| topics[1].contains(topic));
+        if is_common || topics.iter().all(Vec::is_empty) { Ok(()) } else { Err(NothingInCommon(topics)) }
+    }
+
+    /// Compares what was heard of two runs. The commands with these numbers are what was changed, and no difference themselves.
+    pub fn new(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Comparison {
+        let is_recent = |side: usize| {
+            runs[side].occurrences.values().flatten().any(|Occurrence { entry, .. }| {
+                entry.at > runs[side].until - LATE && matches!(entry.origin, Origin::Command(id) if changed[side].contains(&id))
+            })
+        };
+        Comparison {
+            is_change_recent: is_recent(0) || is_recent(1),
+            outcomes: runs.map(|run| run.outcome),
+            differences: differences(runs, changed),
+        }
+    }
+}
+
+/// Something that a run has stated.
+#[derive(Clone, Debug)]
+struct Occurrence {
+    number: u64,
+    entry: Rc<Entry>,
+    /// The records that it is about, if they may be reported in other pieces.
+    offsets: Range<i64>,
+    /// What it means if the other run lacks it.
+    contrast: Contrast,
+}
+
+/// What was heard of a run, to compare it with another.
+#[derive(Clone, Debug, Default)]
+pub struct Heard {
+    outcome: Outcome,
+    account: Account,
+    /// By what they say, apart from times.
+    occurrences: BTreeMap<String, Vec<Occurrence>>,
+    records: Records,
+    /// The acks of each partition since its high watermark advanced last.
+    acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<Entry>)>>,
+    /// The highest that each high watermark has been. That of a new leader starts lower, and passes committed records a second time.
+    committed: BTreeMap<TopicPartition, i64>,
+    /// The number of the next fact.
+    next: u64,
+    until: Micros,
+}
+
+impl Heard {
+    /// All of a run up to its playhead.
+    pub fn of(run: &Lab) -> Heard {
+        let mut heard = Heard::default();
+        while heard.listen(run, usize::MAX) {}
+        heard
+    }
+
+    /// How the run went.
+    pub fn outcome(&self) -> &Outcome {
+        &self.outcome
+    }
+
+    /// Hears at most so many further facts of a run, up to its playhead. False if there were none left.
+    pub fn listen(&mut self, run: &Lab, limit: usize) -> bool {
+        let (facts, world) = (run.facts(), run.world());
+        if self.next < facts.first() {
+            run.remember(|number, entry| self.hear(world, number, entry));
+            self.next = facts.first();
+        }
+        let new = facts.range(self.next..self.next.saturating_add(limit as u64));
+        new.for_each(|(number, entry)| self.hear(world, number, entry));
+        if self.next < facts.end() {
+            return true;
+        }
+        if self.until != world.now {
+            (self.until, self.outcome) = (world.now, Outcome::of(&self.account.report(world)));
+            self.records.look(world);
+        }
+        false
+    }
+
+    fn hear(&mut self, world: &World, number: u64, entry: &Rc<Entry>) {
+        self.next = number + 1;
+        self.account.hear(number, entry);
+        self.records.hear(world, number, entry);
+        if let Fact::BatchAcknowledged { acks, .. } = entry.fact {
+            let first = Occurrence { number, entry: entry.clone(), offsets: 0..1, contrast: Contrast::Acks(acks) };
+            self.add(format!("acks={acks} {}", world.name(entry.node)), first, true);
+        }
+        match &entry.fact {
+            Fact::RecordAcknowledged { partition, offset: Some(offset), .. }
+            | Fact::BatchAcknowledged { partition, last_offset: offset, .. } => {
+                self.acks.entry(partition.clone()).or_default().push((*offset, number, entry.clone()));
+            }
+            Fact::HighWatermarkAdvanced { partition, from, to } => {
+                let committed = self.committed.entry(partition.clone()).or_default();
+                let new = (*from).max(*committed)..*to;
+                *committed = (*to).max(*committed);
+                for (_, number, ack) in self.acks.remove(partition).into_iter().flatten().filter(|(ack, ..)| new.contains(ack)) {
+                    let early = Occurrence { number, entry: ack.clone(), offsets: 0..1, contrast: Contrast::EarlyAck };
+                    self.add(format!("early {}", world.name(ack.node)), early, true);
+                }
+            }
+            // Retries can end up in other batches.
+            Fact::Appended { partition, records, client: None, .. } => {
+                for record in records.iter() {
+                    let one = Occurrence { number, entry: entry.clone(), offsets: 0..1, contrast: Contrast::OnlyHere };
+                    self.add(format!("Appended {partition} {}", self.records.name(&canon::record(world, record))), one, false);
+                }
+                return;
+            }
+            _ => {}
+        }
+        if let Some((words, offsets)) = without_time(world, entry, &self.records) {
+            self.add(words, Occurrence { number, entry: entry.clone(), offsets, contrast: Contrast::OnlyHere }, happens_again(&entry.fact));
+        }
+    }
+
+    /// Of something that happens again and again, it only matters that it happened.
+    fn add(&mut self, words: String, new: Occurrence, happens_again: bool) {
+        let known = self.occurrences.entry(words).or_default();
+        match known.first_mut().filter(|_| happens_again) {
+            Some(first) if new.number < first.number => *first = new,
+            Some(_) => {}
+            None => known.push(new),
+        }
+    }
+}
+
+/// Whether a fact is repeated as often as time allows.
+fn happens_again(fact: &Fact) -> bool {
+    let is_range = matches!(fact.subject(), Some(Subject::Records(..)));
+    let is_retry =
+        matches!(fact, Fact::BatchRetried { .. } | Fact::ProduceRefused { .. } | Fact::DuplicateFound { .. } | Fact::RequestFailed { .. });
+    is_retry || (fact.kind() == Kind::Cluster && !is_range)
+}
+
+/// The words of a fact, apart from times and counts, and the offsets that it is about. `None` if it only follows from others.
+fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(String, Range<i64>)> {
+    let fact = &entry.fact;
+    let follows = fact.kind() == Kind::Detail
+        || !explains(fact)
+        || matches!(fact, Fact::Replicated { .. } | Fact::HighWatermarkAdvanced { .. } | Fact::ConfigNotSimulated { .. });
+    if follows {
+        return None;
+    }
+    let offsets = match fact.subject() {
+        // An ack names its record, which may have another offset there.
+        Some(Subject::Records(_, offsets)) if !matches!(fact, Fact::RecordAcknowledged { .. }) => Some(offsets),
+        _ => None,
+    };
+    // Another leader, controller or coordinator can say the same.
+    let is_own = fact.subject().is_none()
+        || entry.node.0 >= FIRST_CLIENT
+        || matches!(fact, Fact::Truncated { .. } | Fact::DataLost { .. } | Fact::ReplicaFailed { .. });
+    let node = if is_own { cluster.name(entry.node) } else { Rc::default() };
+    // Member ids end in a random UUID, and records have other sequence numbers in the other run.
+    let mut identity = fact.identity();
+    if let Fact::MemberJoined { member, .. }
+    | Fact::MemberLeft { member, .. }
+    | Fact::MemberAway { member, .. }
+    | Fact::RebalanceOverdue { member, .. }
+    | Fact::RecordsShared { member: Some(member), .. } = &mut identity
+    {
+        *member = client_of(member).into();
+    }
+    let record = match fact {
+        Fact::RecordSent { record, .. } | Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } => {
+            records.name(&canon::record(cluster, record))
+        }
+        _ => Rc::default(),
+    };
+    let words = format!("{node} {} {record}", canon::fact(cluster, &identity));
+    Some((words, offsets.unwrap_or(0..1)))
+}
+
+fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
+    let mut all: Vec<(Side, &Occurrence)> = Vec::new();
+    let words: BTreeSet<&String> = runs.iter().flat_map(|run| run.occurrences.keys()).collect();
+    for words in words {
+        let both = runs.map(|run| run.occurrences.get(words).map_or(&[][..], Vec::as_slice));
+        let [only_a, only_b] = unpaired(both);
+        all.extend(only_a.into_iter().map(|index| (Side::A, &both[0][index])));
+        all.extend(only_b.into_iter().map(|index| (Side::B, &both[1][index])));
+    }
+    all.retain(|(side, Occurrence { entry, .. })| {
+        let until = runs[side.other() as usize].until;
+        // A command is given at the same instant in both.
+        let could_be_seen = entry.at <= if entry.cause == Cause::Command { until } else { until - LATE };
+        let is_changed = matches!(entry.origin, Origin::Command(id) if changed[*side as usize].contains(&id));
+        // These only repeat the change itself.
+        let repeats = is_changed && (entry.cause == Cause::Command || matches!(entry.fact, Fact::ConfigChanged { .. }));
+        could_be_seen && !repeats
+    });
+    all.sort_by_cached_key(|(side, one)| (one.entry.at, *side, one.number));
+    let mut told: Vec<Difference> = Vec::new();
+    let name = |entry: &Entry| <&'static str>::from(&entry.fact);
+    for (side, Occurrence { number, entry, contrast, .. }) in all {
+        let is_of_records = entry.fact.kind() == Kind::Records;
+        let is_alike = |known: &Difference| {
+            let is_same_sort = known.contrast == *contrast && known.entry.node == entry.node && name(&known.entry) == name(entry);
+            is_of_records && known.side == side && is_same_sort
+        };
+        // Both decide about the same thing, and not alike.
+        let is_counterpart = |known: &&mut Difference| {
+            let is_same_thing = known.entry.subject() == entry.subject() && name(&known.entry) == name(entry);
+            !is_of_records && known.side != side && known.instead.is_none() && is_same_thing
+        };
+        if let Some(counterpart) = told.iter_mut().find(is_counterpart) {
+            counterpart.instead = Some(entry.clone());
+        } else if !told.iter().any(is_alike) {
+            told.push(Difference { side, number: *number, entry: entry.clone(), contrast: contrast.clone(), instead: None });
+        }
+    }
+    let records = runs.map(|run| &run.records);
+    for found in [records::order(records), records::sent_again(records)].into_iter().flatten() {
+        // It says more than that the fact is there.
+        told.retain(|known| (known.side, known.number) != (found.side, found.number));
+        let place = told.partition_point(|known| known.entry.at <= found.entry.at);
+        told.insert(place, found);
+    }
+    told
+}
+
+/// What only one of two runs has of occurrences that say the same, by their indexes. Offset by offset, each is paired with the one that is
+/// nearest in time.
+fn unpaired(runs: [&[Occurrence]; 2]) -> [BTreeSet<usize>; 2] {
+    let mut borders: Vec<i64> = runs.iter().flat_map(|run| run.iter()).flat_map(|one| [one.offsets.start, one.offsets.end]).collect();
+    borders.sort_unstable();
+    borders.dedup();
+    // All offsets between two borders fare alike.
+    let mut pieces = vec![[Vec::new(), Vec::new()]; borders.len()];
+    for (side, run) in runs.iter().enumerate() {
+        for (index, one) in run.iter().enumerate() {
+            let from = borders.partition_point(|border| *border < one.offsets.start);
+            let to = borders.partition_point(|border| *border < one.offsets.end);
+            pieces[from..to].iter_mut().for_each(|piece| piece[side].push(index));
+        }
+    }
+    let mut only: [BTreeSet<usize>; 2] = Default::default();
+    for piece in &pieces {
+        let more = usize::from(piece[1].len() > piece[0].len());
+        let (more_of, less_of) = (&piece[more], &piece[1 - more]);
+        let mut spare = more_of.len() - less_of.len();
+        let mut next = 0;
+        for other in less_of {
+            let distance = |index: usize| (runs[more][more_of[index]].entry.at - runs[1 - more][*other].entry.at).abs();
+            while spare > 0 && distance(next + 1) < distance(next) {
+                only[more].insert(more_of[next]);
+                (next, spare) = (next + 1, spare - 1);
+            }
+            next += 1;
+        }
+        only[more].extend(&more_of[next..]);
+    }
+    only
+}

@@ -1,0 +1,195 @@
+//! Links: a whole run in the fragment of a URL, as `1.PLAYHEAD.DATA` or `1.PLAYHEAD~VIEW.DATA`.
+//!
+//! `1` is the version. PLAYHEAD is an instant in microseconds since the start; `-2` after it means that only two of that instant's steps and
+//! commands are done. DATA is URL-safe base64: a checksum of the scenario, one of the world it ends in, and the deflated scenario. VIEW is
+//! base64 too: what is open on the page. The link of a lesson, `1.q.DATA`, has the texts of its questions in the scenario's place. Every link
+//! opens for ever, so `link-1.txt`, which they are deflated against, never changes.
+
+use crate::world::error::{LineError, ScenarioError};
+use std::fmt;
+use super::Lab;
+use super::player::Player;
+use super::scenario::titled;
+use crate::sim::{EPOCH, Micros};
+use crate::world::script::Script;
+use crate::world::{World, canon};
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
+use base64::{DecodeError, Engine, alphabet};
+use miniz_oxide::deflate::core::{CompressorOxide, TDEFLFlush, compress_to_output, create_comp_flags_from_zip_params};
+use miniz_oxide::inflate::TINFLStatus;
+use miniz_oxide::inflate::core::{DecompressorOxide, decompress, inflate_flags::TINFL_FLAG_USING_NON_WRAPPING_OUTPUT_BUF};
+
+const DICTIONARY: &[u8] = include_bytes!("link-1.txt");
+/// The longest scenario in a link, in bytes, so that a short link can't fill the memory.
+const MOST: usize = 1 << 20;
+/// The longest run in a link: some six hours of the opening scene. Anyone can make a link, and none should block the page for long.
+const STEPS: u64 = 2_000_000;
+/// A link that was cut short may end within a byte.
+const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
+
+/// Why a link can't be opened. Characters count from 1.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LinkError {
+    /// It doesn't begin with a known version.
+    Version { found: String },
+    /// No link has this here.
+    Damaged { at: usize },
+    /// It ends too early, within this act (from 1), or in the set-up (0).
+    CutShort { at: usize, act: usize },
+    /// It can be read, but is not the text that was linked.
+    Changed,
+    /// The scenario is longer than a megabyte.
+    TooLong,
+    /// A line of the scenario can't be done.
+    Scenario(ScenarioError),
+}
+
+impl fmt::Display for LinkError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LinkError::Version { found } => write!(f, r#"It has version "{}", but this page reads version "1"."#, found.escape_debug()),
+            LinkError::Damaged { at } => write!(f, "It is damaged at character {at}."),
+            LinkError::CutShort { at, act: 0 } => write!(f, "It is cut off at character {at}, in the setup."),
+            LinkError::CutShort { at, act } => write!(f, "It is cut off at character {at}, in command {act}."),
+            LinkError::Changed => f.write_str("It was changed after it was created."),
+            LinkError::TooLong => f.write_str("It holds more than a megabyte of text."),
+            LinkError::Scenario(ScenarioError { line, cause }) => write!(f, "Line {line} of its scenario: {cause}"),
+        }
+    }
+}
+
+impl std::error::Error for LinkError {}
+
+/// What a link holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Link {
+    pub scenario: String,
+    /// As [`Lab::place`] gives it.
+    place: (Micros, Option<u64>),
+    view: String,
+    ending: u16,
+}
+
+/// A run that was opened from a link, paused where its playhead was.
+#[derive(Clone, Debug)]
+pub struct Opened {
+    pub player: Player,
+    /// What the run was called; empty if it had no name.
+    pub title: String,
+    /// Whether it ended as it did when the link was made. Rules that changed since then may let it end differently.
+    pub ends_as_linked: bool,
+    /// What was open on the page, in the page's own words.
+    pub view: String,
+}
+
+/// The link of a whole run with its title, if it has one, and of what is open on the page.
+pub fn link(lab: &Lab, title: &str, view: &str) -> String {
+    let scenario = titled(title, lab.scenario());
+    let (at, done) = lab.place();
+    let done = done.map_or(String::new(), |done| format!("-{done}"));
+    let view = if view.is_empty() { String::new() } else { format!("~{}", BASE64.encode(view)) };
+    format!("1.{}{done}{view}.{}", at - EPOCH, pack(&scenario, ending(&lab.end())))
+}
+
+/// The DATA of a link: a text, and a number that belongs to it.
+pub fn pack(text: &str, number: u16) -> String {
+    let mut data = checksum(text).to_be_bytes().to_vec();
+    data.extend(number.to_be_bytes());
+    deflate(text.as_bytes(), &mut data);
+    BASE64.encode(data)
+}
+
+/// Runs what a link holds.
+pub fn open(link: &str) -> Result<Opened, LinkError> {
+    let Link { scenario, place, view, ending: linked } = read(link)?;
+    let script = Script::parse(&scenario).map_err(LinkError::Scenario)?;
+    let (mut player, ran) = Player::run(&script, STEPS);
+    match &ran {
+        // Newer rules may refuse what was accepted once. The run ends there.
+        Err(ScenarioError { cause: LineError::Refused(_), .. }) if player.lab.world().created.is_some() => {}
+        Err(error) => return Err(LinkError::Scenario(error.clone())),
+        Ok(()) => {}
+    }
+    let ends_as_linked = ran.is_ok() && ending(player.lab.world()) == linked;
+    player.lab.seek_place(place);
+    player.playing = false;
+    Ok(Opened { player, title: script.title().to_owned(), ends_as_linked, view })
+}
+
+/// Unpacks a link without running it.
+pub fn read(link: &str) -> Result<Link, LinkError> {
+    let Some(rest) = link.strip_prefix("1.") else {
+        return Err(LinkError::Version { found: link.split('.').next().unwrap_or_default().chars().take(20).collect() });
+    };
+    let (playhead, data) = rest.split_once('.').ok_or_else(|| LinkError::CutShort { at: link.chars().count(), act: 0 })?;
+    let (playhead, view) = playhead.split_once('~').unwrap_or((playhead, ""));
+    let place = place(playhead).ok_or(LinkError::Damaged { at: 3 })?;
+    let view = BASE64.decode(view).ok().and_then(|view| String::from_utf8(view).ok());
+    let view = view.ok_or(LinkError::Damaged { at: 4 + playhead.len() })?;
+    let (scenario, ending) = unpack(link, link.len() - data.len())?;
+    Ok(Link { scenario, place, view, ending })
+}
+
+/// What was packed into a link's DATA, which begins after so many bytes.
+pub fn unpack(link: &str, data_at: usize) -> Result<(String, u16), LinkError> {
+    // Chats take the punctuation behind a link for a part of it.
+    let data = link[data_at..].trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c));
+    // One character alone holds no byte.
+    let whole = if data.len() % 4 == 1 { &data.as_bytes()[..data.len() - 1] } else { data.as_bytes() };
+    let bytes = BASE64.decode(whole).map_err(|error| match error {
+        DecodeError::InvalidByte(at, _) => LinkError::Damaged { at: data_at + at + 1 },
+        _ => LinkError::Damaged { at: data_at + 1 },
+    })?;
+    let [a, b, c, d, deflated @ ..] = &bytes[..] else { return Err(LinkError::CutShort { at: link.chars().count(), act: 0 }) };
+    let (status, read, text) = inflate(deflated);
+    match status {
+        TINFLStatus::Done if read == deflated.len() => {}
+        TINFLStatus::HasMoreOutput => return Err(LinkError::TooLong),
+        TINFLStatus::NeedsMoreInput | TINFLStatus::FailedCannotMakeProgress => {
+            let act = text.split(|byte| *byte == b'\n').filter(|line| line.starts_with(b"@")).count();
+            return Err(LinkError::CutShort { at: link.len(), act });
+        }
+        _ => return Err(LinkError::Damaged { at: data_at + (4 + read) * 4 / 3 + 1 }),
+    }
+    let text = String::from_utf8(text).map_err(|_| LinkError::Changed)?;
+    if checksum(&text) != u16::from_be_bytes([*a, *b]) {
+        return Err(LinkError::Changed);
+    }
+    Ok((text, u16::from_be_bytes([*c, *d])))
+}
+
+fn place(text: &str) -> Option<(Micros, Option<u64>)> {
+    let number = |digits: &str| digits.bytes().all(|b| b.is_ascii_digit()).then(|| digits.parse::<u32>().ok().map(u64::from))?;
+    let (since, done) = text.split_once('-').map_or((text, None), |(since, done)| (since, Some(done)));
+    let since = since.bytes().all(|b| b.is_ascii_digit()).then(|| since.parse::<Micros>().ok())??;
+    Some((EPOCH.checked_add(since)?, done.map_or(Some(None), |done| number(done).map(Some))?))
+}
+
+fn checksum(text: &str) -> u16 {
+    canon::fnv1a(text.as_bytes()) as u16
+}
+
+/// Tells the ends of runs apart by what can be seen of them.
+fn ending(world: &World) -> u16 {
+    checksum(&canon::state(world))
+}
+
+fn deflate(text: &[u8], data: &mut Vec<u8>) {
+    let mut deflater = CompressorOxide::new(create_comp_flags_from_zip_params(10, 0, 0));
+    // The dictionary is deflated first and its output dropped, so that the text can refer to it.
+    compress_to_output(&mut deflater, DICTIONARY, TDEFLFlush::Sync, |_| true);
+    compress_to_output(&mut deflater, text, TDEFLFlush::Finish, |bytes| {
+        data.extend_from_slice(bytes);
+        true
+    });
+}
+
+/// How it went, how many bytes were read, and the text so far.
+fn inflate(data: &[u8]) -> (TINFLStatus, usize, Vec<u8>) {
+    let begin = DICTIONARY.len();
+    let mut text = vec![0; begin + MOST];
+    text[..begin].copy_from_slice(DICTIONARY);
+    let flags = TINFL_FLAG_USING_NON_WRAPPING_OUTPUT_BUF;
+    let (status, read, written) = decompress(&mut DecompressorOxide::new(), data, &mut text, begin, flags);
+    (status, read, text[begin..begin + written].to_vec())
+}

@@ -1,0 +1,232 @@
+//! "What if": what a failure would do to each client. A fork of the run goes on with its own traffic until the cluster has healed, and an
+//! account tells how that went.
+
+use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::world::World;
+use crate::world::account::{Account, Report};
+use crate::world::command::{Command, NodeName};
+use std::rc::Rc;
+
+/// With this many brokers or more, only pairs that share a partition are examined.
+pub const MANY_BROKERS: usize = 13;
+/// How long a fork goes on at most after the brokers have come back, and if they never do. Producers give up after two minutes.
+const AFTERWARDS: Micros = 90 * SECOND;
+const FOR_GOOD: Micros = 150 * SECOND;
+/// Who has waited for longer than this is still affected.
+const CALM: Micros = 2 * SECOND;
+
+/// How brokers fail.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum FailureMode {
+    /// The process dies; everything written is kept, because the host stays up.
+    #[default]
+    Crash,
+    /// The host falls silent, and everything that was not flushed is lost.
+    PowerLoss,
+    /// Everything on the disk is lost.
+    DiskLoss,
+    /// The brokers run, and reach only one another.
+    CutOff,
+}
+
+/// A failure to examine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub mode: FailureMode,
+    /// How long it lasts; `None` if it never ends.
+    pub lasts: Option<Micros>,
+}
+
+impl Default for Failure {
+    fn default() -> Failure {
+        Failure { mode: FailureMode::Crash, lasts: Some(120 * SECOND) }
+    }
+}
+
+impl Failure {
+    /// Whether it can happen to a broker: one that doesn't run can still lose its disk.
+    fn can_hit(self, world: &World, broker: i32) -> bool {
+        self.mode == FailureMode::DiskLoss || world.is_up(NodeId(broker))
+    }
+
+    /// The commands that make it happen to these brokers at this instant. When it ends, brokers that were down before start as well.
+    pub fn commands(self, world: &World, brokers: &[i32]) -> Vec<Command> {
+        let node = |broker: i32| NodeName::Node(broker);
+        let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_hit(world, *broker)).collect();
+        let links = || {
+            let outside = world.nodes().into_iter().filter(|other| !matches!(other, NodeName::Node(id) if hit.contains(id)));
+            let outside: Vec<NodeName> = outside.collect();
+            hit.iter().flat_map(|broker| outside.iter().map(|other| (node(*broker), other.clone())).collect::<Vec<_>>()).collect::<Vec<_>>()
+        };
+        let mut commands: Vec<Command> = match self.mode {
+            FailureMode::Crash => hit.iter().map(|id| Command::Kill { node: node(*id) }).collect(),
+            FailureMode::PowerLoss => hit.iter().map(|id| Command::PowerLoss { node: node(*id), keep: None }).collect(),
+            FailureMode::DiskLoss => hit.iter().map(|id| Command::LoseDisk { node: node(*id) }).collect(),
+            FailureMode::CutOff => links().into_iter().map(|(from, to)| Command::Cut { from, to, one_way: false }).collect(),
+        };
+        let Some(delay) = self.lasts else { return commands };
+        let mut ends: Vec<Command> = Vec::new();
+        if self.mode == FailureMode::CutOff {
+            ends.extend(links().into_iter().map(|between| Command::Heal { between: Some(between) }));
+        }
+        let stopped = |id: &i32| !world.is_up(NodeId(*id)) || (hit.contains(id) && self.mode != FailureMode::CutOff);
+        ends.extend(world.member_brokers().filter(stopped).map(|id| Command::Start { node: node(id), configs: Vec::new() }));
+        commands.extend(ends.into_iter().map(|command| Command::After { delay, command: Rc::new(command) }));
+        commands
+    }
+}
+
+/// What a failure did in its fork.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outcome {
+    pub report: Report,
+    /// Whether the cluster had healed in the end; otherwise this is how it was when the fork ended.
+    pub healed: bool,
+}
+
+/// Brokers that fail together.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// The rack, if the brokers are a whole rack.
+    pub rack: Option<Rc<str>>,
+    /// In ascending order.
+    pub brokers: Vec<i32>,
+    /// `None` until the fork has run.
+    pub outcome: Option<Rc<Outcome>>,
+}
+
+impl Row {
+    /// Whether it is two brokers that have nothing but their failure in common.
+    pub fn is_pair(&self) -> bool {
+        self.rack.is_none() && self.brokers.len() > 1
+    }
+}
+
+/// The "What if" table for one instant, filled in row by row.
+#[derive(Clone, Debug)]
+pub struct Table {
+    pub failure: Failure,
+    /// Single brokers, then racks of several brokers, then pairs.
+    pub rows: Vec<Row>,
+    base: Rc<World>,
+    /// The fork of a row.
+    fork: Option<(usize, Fork)>,
+}
+
+/// A copy of the run in which a failure has just begun.
+#[derive(Clone, Debug)]
+pub struct Fork {
+    pub world: World,
+    account: Account,
+    /// When the brokers are back.
+    back_at: Option<Micros>,
+    ends_at: Micros,
+    looked_at: Micros,
+}
+
+/// Tells an account what has just happened.
+fn hear(account: &mut Account, world: &mut World) {
+    let facts = world.drain_facts();
+    account.hear_latest(world, &facts);
+}
+
+impl Fork {
+    pub fn new(base: &World, failure: Failure, brokers: &[i32]) -> Fork {
+        let (mut world, mut account) = (base.clone(), Account::begin(base));
+        for command in failure.commands(base, brokers) {
+            let given = world.apply(&command);
+            debug_assert!(given.is_ok(), "{command}: {given:?}");
+        }
+        hear(&mut account, &mut world);
+        let back_at = failure.lasts.map(|lasts| base.now + lasts);
+        let ends_at = back_at.map_or(base.now + FOR_GOOD, |at| at + AFTERWARDS);
+        Fork { world, account, back_at, ends_at, looked_at: base.now }
+    }
+
+    /// Goes on for at most so many steps. Returns the outcome when there is one.
+    pub fn advance(&mut self, steps: usize) -> Option<Outcome> {
+        for _ in 0..steps {
+            let look_at = (self.looked_at + SECOND).min(self.ends_at);
+            if !self.world.step_until(look_at) {
+                self.looked_at = look_at;
+                let healed = self.is_settled();
+                if healed || look_at == self.ends_at {
+                    return Some(Outcome { report: self.account.report(&self.world), healed });
+                }
+                continue;
+            }
+            hear(&mut self.account, &mut self.world);
+        }
+        None
+    }
+
+    /// Whether everybody is back, every replica is in sync, and nobody has been waiting.
+    fn is_settled(&self) -> bool {
+        let world = &self.world;
+        // The table only fails brokers, so a controller that is down was down before.
+        self.back_at.is_some_and(|at| at < world.now) && world.has_healed(world.unavailable_controllers()) && !self.account.has_waited_since(world.now - CALM)
+    }
+}
+
+impl Table {
+    /// An empty table for a world.
+    pub fn new(base: Rc<World>, failure: Failure) -> Table {
+        let mut rows = Vec::new();
+        if let Some(image) = base.metadata() {
+            let mut add = |rack: Option<Rc<str>>, brokers: Vec<i32>| rows.push(Row { rack, brokers, outcome: None });
+            let ids: Vec<i32> = base.member_brokers().filter(|id| failure.can_hit(&base, *id)).collect();
+            for id in &ids {
+                add(None, vec![*id]);
+            }
+            let mut racks: SortedMap<Rc<str>, Vec<i32>> = SortedMap::new();
+            for id in &ids {
+                if let Some(rack) = base.brokers.get(id).and_then(|broker| broker.rack.as_ref()) {
+                    racks.entry(rack.clone()).or_default().push(*id);
+                }
+            }
+            for (rack, brokers) in racks {
+                if brokers.len() > 1 {
+                    add(Some(rack), brokers);
+                }
+            }
+            let few = ids.len() < MANY_BROKERS;
+            let share = |a: i32, b: i32| {
+                let mut all = image.topics.values().flat_map(|topic| &topic.partitions);
+                all.any(|partition| partition.replicas.contains(&a) && partition.replicas.contains(&b))
+            };
+            for (i, a) in ids.iter().enumerate() {
+                for b in ids.iter().skip(i + 1).filter(|b| few || share(*a, **b)) {
+                    add(None, vec![*a, *b]);
+                }
+            }
+        }
+        Table { failure, rows, base, fork: None }
+    }
+
+    /// The instant that the table is about.
+    pub fn at(&self) -> Micros {
+        self.base.now
+    }
+
+    /// Advances the fork of the first of these rows that has no outcome yet by at most `steps`; false if there is nothing left to do.
+    pub fn advance(&mut self, wanted: impl IntoIterator<Item = usize>, steps: usize) -> bool {
+        let is_open = |at: &usize| self.rows.get(*at).is_some_and(|row| row.outcome.is_none());
+        let Some(at) = wanted.into_iter().find(is_open) else { return false };
+        // Another row is wanted first now.
+        if self.fork.as_ref().is_none_or(|(of, _)| *of != at) {
+            self.fork = Some((at, Fork::new(&self.base, self.failure, &self.rows[at].brokers)));
+        }
+        if let Some((_, fork)) = &mut self.fork
+            && let Some(outcome) = fork.advance(steps)
+        {
+            self.rows[at].outcome = Some(Rc::new(outcome));
+            self.fork = None;
+        }
+        true
+    }
+
+    /// The commands that make a row happen.
+    pub fn commands(&self, row: usize) -> Vec<Command> {
+        self.rows.get(row).map(|row| self.failure.commands(&self.base, &row.brokers)).unwrap_or_default()
+    }
+}

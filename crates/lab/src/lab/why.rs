@@ -1,0 +1,885 @@
+//! Answers "Why?": the chain of commands, timers and facts that led to something.
+
+mod question;
+
+use crate::kafka::protocol::Api;
+use super::facts::Facts;
+use super::group_protocol::is_client;
+use super::{Lab, Recorded};
+use crate::kafka::errors::{ErrorCode, Exception};
+use crate::kafka::fact::{Fact, ShareChange, Subject};
+use crate::kafka::record::{RecordId, TopicPartition};
+use crate::kafka::timer::Timer;
+use crate::kafka::zookeeper::ZOOKEEPER;
+use crate::sim::{Micros, NodeId, Origin};
+use crate::world::World;
+use crate::world::command::{Command, NodeName, Outside};
+use crate::world::fate::OffsetAndEpoch;
+use crate::world::trace::{Cause, Entry};
+pub use question::Question;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The most moments in a chain; a longer one loses its middle.
+const MAX_MOMENTS: usize = 10;
+const KEPT_START: usize = 2;
+/// Of so many partitions it is told why a client gets no ack.
+const MOST_PARTITIONS: usize = 4;
+/// The most facts examined for one chain.
+const MAX_FACTS: usize = 200;
+
+/// One link of a chain.
+#[derive(Clone, Debug, PartialEq)]
+pub struct CauseStep {
+    pub at: Micros,
+    pub what: What,
+    /// The `acks` that the producer had, if it sent a record or got an ack.
+    pub acks: Option<Rc<str>>,
+    /// Replicas that were in the cluster when the last leader was elected in an unclean election. What their logs hold didn't count.
+    pub passed_over: Vec<i32>,
+}
+
+impl CauseStep {
+    /// A command of the run.
+    pub fn given(lab: &Lab, recorded: &Recorded) -> CauseStep {
+        let acks = sender(&recorded.command).map(|producer| acks(lab, producer, recorded.step));
+        let what = match &*recorded.command {
+            Command::Outside(input) => What::Outside(client(lab, input), input.clone()),
+            _ => What::Command(recorded.command.clone()),
+        };
+        CauseStep { at: recorded.when.at, what, acks, passed_over: Vec::new() }
+    }
+
+    fn says_the_same(&self, other: &CauseStep) -> bool {
+        matches!((&self.what, &other.what), (What::Fact(one), What::Fact(other)) if one.node == other.node && one.fact == other.fact)
+    }
+
+    /// The node where it happened, or that the command was for.
+    pub fn node(&self, world: &World) -> Option<NodeId> {
+        let named = |name: &NodeName| match name {
+            NodeName::Node(id) => Some(NodeId(*id)),
+            NodeName::Client(name) => world.client(name),
+            NodeName::Zk => Some(ZOOKEEPER),
+        };
+        match &self.what {
+            What::Timer(node, _) => Some(*node),
+            What::Fact(entry) => Some(entry.node),
+            What::Outside(client, _) => world.client(client),
+            What::Command(command) => match &**command {
+                Command::Kill { node }
+                | Command::Stop { node }
+                | Command::Start { node, .. }
+                | Command::Pause { node }
+                | Command::Resume { node }
+                | Command::PowerLoss { node, .. }
+                | Command::LoseDisk { node }
+                | Command::LoseDir { node, .. }
+                | Command::Disk { node, .. }
+                | Command::Cut { from: node, .. }
+                | Command::Slow { from: node, .. } => named(node),
+                Command::Freeze { client } | Command::Thaw { client } | Command::Close { client } => world.client(client),
+                Command::Fault { call: Some(call), .. } => named(&call.client),
+                command => world.client(sender(command)?),
+            },
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum What {
+    Command(Rc<Command>),
+    /// What this client outside of the simulation did.
+    Outside(Rc<str>, Outside),
+    /// A node's timer expired for no other reason than time.
+    Timer(NodeId, Timer),
+    Fact(Rc<Entry>),
+}
+
+/// Sorts moments: by step, then by the command given after that step, then by [`Order`].
+type SortKey = (u64, u64, Order);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Order {
+    Command,
+    /// Before the fact with this number, which the timer led to.
+    Timer(u64),
+    /// The controller reports a decision about a broker after its consequences for partitions, but the decision reads better first.
+    Decision(u64),
+    Fact(u64),
+}
+
+/// The chain that led to something, oldest moment first.
+pub fn why(lab: &Lab, question: &Question) -> Vec<CauseStep> {
+    why_all(lab, std::slice::from_ref(question))
+}
+
+/// One chain that answers several questions.
+pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
+    let search = Search { lab, facts: lab.facts() };
+    let asked: Vec<Found> = questions.iter().flat_map(|question| search.answers(&question.clone().settled(lab.world()))).collect();
+    let given = |id: u64| search.command(id).map(|recorded| ((recorded.step, id, Order::Command), CauseStep::given(lab, recorded)));
+    let commands =
+        questions.iter().filter_map(|question| if let Question::Origin(Origin::Command(id)) = question { given(*id) } else { None });
+    let mut shown: BTreeMap<SortKey, CauseStep> = commands.collect();
+    let mut seen = BTreeSet::new();
+    let mut next = asked.clone();
+    while !next.is_empty() && seen.len() < MAX_FACTS {
+        for (number, entry) in std::mem::take(&mut next) {
+            if !seen.insert(number) {
+                continue;
+            }
+            if !search.repeats_command(entry) && (asked.iter().any(|(asked, _)| *asked == number) || explains(&entry.fact)) {
+                let order = if moves_leaders(&entry.fact) { Order::Decision(number) } else { Order::Fact(number) };
+                let acks = match &entry.fact {
+                    Fact::RecordAcknowledged { .. } => Some(acks(lab, &lab.world().name(entry.node), entry.step)),
+                    Fact::BatchAcknowledged { acks, .. } => Some(if *acks == -1 { "all".into() } else { acks.to_string().into() }),
+                    _ => None,
+                };
+                let (what, passed_over) = (What::Fact(entry.clone()), search.passed_over((number, entry)).unwrap_or_default());
+                shown.insert(sort_key(entry, order), CauseStep { at: entry.at, what, acks, passed_over });
+            }
+            let (causes, root) = search.causes((number, entry));
+            next.extend(causes);
+            match root {
+                Some(Root::Command(id)) => {
+                    let is_for_later =
+                        search.command(id).is_some_and(|given| is_for_later(&given.command)) && search.repeats_command(entry);
+                    shown.extend(given(id).map(|(key, moment)| match is_for_later {
+                        true => ((entry.step, id, Order::Command), CauseStep { at: entry.at, ..moment }),
+                        false => (key, moment),
+                    }));
+                }
+                Some(Root::Timer(timer)) => {
+                    let what = What::Timer(entry.node, timer);
+                    shown.insert(
+                        sort_key(entry, Order::Timer(number)),
+                        CauseStep { at: entry.at, what, acks: None, passed_over: Vec::new() },
+                    );
+                }
+                None => {}
+            }
+        }
+    }
+    let mut moments: Vec<CauseStep> = Vec::new();
+    for moment in shown.into_values() {
+        // A producer that tries again is refused again.
+        if !moments.iter().any(|earlier| earlier.says_the_same(&moment)) {
+            moments.push(moment);
+        }
+    }
+    if let Some(excess) = moments.len().checked_sub(MAX_MOMENTS) {
+        moments.drain(KEPT_START..KEPT_START + excess);
+    }
+    moments
+}
+
+fn sort_key(entry: &Entry, order: Order) -> SortKey {
+    let command = match (entry.cause, entry.origin) {
+        (Cause::Command, Origin::Command(id)) => id,
+        _ => 0,
+    };
+    (entry.step, command, order)
+}
+
+/// Whether something happens by a command after it was given. Then it stands in the chain where that happens.
+fn is_for_later(command: &Command) -> bool {
+    matches!(command, Command::After { .. } | Command::On { .. })
+}
+
+/// When an acknowledged record was lost: when a leader without it took over, or when a deposed one appended it.
+pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
+    let search = Search { lab, facts: lab.facts() };
+    let (number, appended) = search.appended(partition, position)?;
+    search.loss(number, partition, position).map(|(_, entry)| entry.at.max(appended.at))
+}
+
+/// The beginning of a chain.
+enum Root {
+    Command(u64),
+    Timer(Timer),
+}
+
+/// Whether a fact adds something to the facts around it.
+pub(super) fn explains(fact: &Fact) -> bool {
+    !matches!(
+        fact,
+        Fact::BecameFollower { .. }
+            | Fact::BecameLeader { .. }
+            | Fact::HighWatermarkLearned { .. }
+            | Fact::IsrProposed { .. }
+            | Fact::BrokerRegistered { .. }
+            | Fact::BrokerRunning { .. }
+            | Fact::ProducerIdAssigned { epoch: 0, .. }
+            | Fact::BatchSent { .. }
+            | Fact::ConnectionLost { .. }
+    )
+}
+
+/// Whether a fact can change what is told of the record at an offset.
+fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
+    match fact {
+        Fact::Appended { .. }
+        | Fact::RecordAcknowledged { .. }
+        | Fact::BatchAcknowledged { .. }
+        | Fact::HighWatermarkAdvanced { .. }
+        | Fact::FetchIgnored { .. }
+        | Fact::Truncated { .. }
+        | Fact::DataLost { .. } => fact.is_about_record(of, offset),
+        Fact::RecordFailed { .. } | Fact::BecameLeader { .. } => fact.partition() == Some(of),
+        _ => false,
+    }
+}
+
+/// The `acks` that a producer had at a step; it may have been opened again since.
+fn acks(lab: &Lab, name: &str, step: u64) -> Rc<str> {
+    let configs = lab.commands().iter().rev().skip_while(|recorded| recorded.step > step).find_map(|recorded| match &*recorded.command {
+        Command::Producer { producer, configs } if **producer == *name => Some(configs),
+        _ => None,
+    });
+    let acks = configs.into_iter().flatten().find(|(config, _)| **config == *"acks").map(|(_, value)| value.clone());
+    acks.filter(|acks| **acks != *"-1").unwrap_or_else(|| "all".into())
+}
+
+/// The client that has, or had, this connection.
+fn client(lab: &Lab, input: &Outside) -> Rc<str> {
+    let (Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection }) = input;
+    let opened = lab.commands().iter().find_map(|recorded| match &*recorded.command {
+        Command::Outside(Outside::Connect { connection: opened, client, .. }) if opened == connection => Some(client.clone()),
+        _ => None,
+    });
+    opened.unwrap_or_default()
+}
+
+/// The producer that a command makes send.
+fn sender(command: &Command) -> Option<&Rc<str>> {
+    match command {
+        Command::Send { producer, .. } | Command::Produce { producer, .. } | Command::Rate { producer, .. } => Some(producer),
+        _ => None,
+    }
+}
+
+/// Whether a fact about a broker changes partitions too.
+fn moves_leaders(fact: &Fact) -> bool {
+    matches!(
+        fact,
+        Fact::BrokerFenced { .. }
+            | Fact::BrokerUnfenced { .. }
+            | Fact::ShutdownStarted { .. }
+            | Fact::DirectoriesOffline { .. }
+            | Fact::BrokerUnregistered { .. }
+            | Fact::ControllerElected { .. }
+    )
+}
+
+/// A fact with its number.
+type Found<'a> = (u64, &'a Rc<Entry>);
+
+/// Looks through what has happened for what led to something.
+struct Search<'a> {
+    lab: &'a Lab,
+    facts: Facts<'a>,
+}
+
+impl<'a> Search<'a> {
+    /// The facts before a number, latest first.
+    fn before(&self, number: u64) -> impl Iterator<Item = Found<'a>> {
+        self.facts.range(0..number).rev()
+    }
+
+    fn latest(&self, before: u64, is_it: impl Fn(&Entry) -> bool) -> Option<Found<'a>> {
+        self.before(before).find(|(_, entry)| is_it(entry))
+    }
+
+    /// The latest such fact about a partition.
+    fn latest_of(&self, partition: &TopicPartition, before: u64, is_it: impl Fn(&Fact) -> bool) -> Option<Found<'a>> {
+        self.latest(before, |e| e.fact.partition() == Some(partition) && is_it(&e.fact))
+    }
+
+    /// The first such fact about a partition, from a number on.
+    fn next_of(&self, partition: &TopicPartition, from: u64, is_it: impl Fn(&Entry) -> bool) -> Option<Found<'a>> {
+        self.facts.since(from).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(e))
+    }
+
+    /// Whether a fact only repeats the command that caused it.
+    fn repeats_command(&self, entry: &Entry) -> bool {
+        let repeats = matches!(
+            entry.fact,
+            Fact::Started
+                | Fact::Connected
+                | Fact::Disconnected
+                | Fact::Killed
+                | Fact::PowerLost
+                | Fact::DiskLost
+                | Fact::DiskSlowed { .. }
+                | Fact::Paused
+                | Fact::Resumed
+                | Fact::PollingStopped
+                | Fact::PollingResumed
+                | Fact::LinkCut { .. }
+                | Fact::LinkSlowed { .. }
+                | Fact::LinkHealed { .. }
+        );
+        // `on` says which requests it is for, and the fact which one it was.
+        let is_named = || match entry.origin {
+            Origin::Command(id) => !self.command(id).is_some_and(|given| is_for_later(&given.command)),
+            Origin::Fact(_) => true,
+        };
+        entry.cause == Cause::Command && (repeats || matches!(entry.fact, Fact::FaultInjected { .. }) && is_named())
+            || matches!(entry.fact, Fact::RecordSent { .. }) && entry.cause != Cause::Stream
+    }
+
+    /// A command of the run, by its number.
+    fn command(&self, id: u64) -> Option<&'a Recorded> {
+        self.lab.command(id)
+    }
+
+    /// The facts that answer a question; the chain consists of these and their causes.
+    fn answers(&self, question: &Question) -> Vec<Found<'a>> {
+        match question {
+            Question::Fact(number) => self.facts.range(*number..number + 1).collect(),
+            Question::Origin(origin) => self.reported_together(*origin).collect(),
+            Question::Record(partition, position) => self.record(partition, *position),
+            Question::Partition(partition) => {
+                let elected = self.election(self.facts.end(), partition);
+                let mut changes = self.removals(self.facts.end(), partition);
+                if changes.is_empty() {
+                    changes.extend(self.latest_of(partition, self.facts.end(), |fact| matches!(fact, Fact::IsrChanged { .. })));
+                }
+                // What changed together with the leader is told by the election.
+                changes.retain(|(_, change)| elected.is_none_or(|(_, elected)| change.step > elected.step));
+                let copied = elected.and_then(|elected| self.copied_in_time(elected, partition));
+                elected.into_iter().chain(copied).chain(changes).collect()
+            }
+            Question::Send(record) => {
+                let Some(settled) = self.latest(self.facts.end(), |e| settles(&e.fact, *record)) else { return self.delay(*record) };
+                // Nobody asked for an answer, so the record may have met a leader that was gone.
+                let unasked = match &settled.1.fact {
+                    Fact::RecordAcknowledged { partition, offset: None, .. } => self.vanished(settled, partition),
+                    _ => None,
+                };
+                [settled].into_iter().chain(unasked).collect()
+            }
+            Question::Ack(node) => self.missing_acks(*node),
+            _ => self.latest(self.facts.end(), |entry| question.may_change_by(entry)).into_iter().collect(),
+        }
+    }
+
+    /// What keeps the acks of a program outside: for each partition what a leader has stored, and what went wrong.
+    fn missing_acks(&self, node: NodeId) -> Vec<Found<'a>> {
+        let (end, client) = (self.facts.end(), self.lab.world().outside_client(node));
+        let writes = client.into_iter().flat_map(|client| &client.writes).filter(|(_, write)| write.waits_since.is_some());
+        let found: Vec<Found> = writes
+            .take(MOST_PARTITIONS)
+            .flat_map(|(partition, write)| {
+                let is_stored = |e: &Entry| matches!(&e.fact, Fact::Appended { client, .. } if *client == Some(node));
+                let since = |e: &Entry| Some(e.at) >= write.waits_since;
+                let is_failed = |e: &Entry| e.node == node && matches!(e.fact, Fact::RequestFailed { .. });
+                let latest = |is_it: &dyn Fn(&Entry) -> bool| {
+                    self.latest(end, |e| e.fact.partition() == Some(partition) && is_it(e)).filter(|(_, e)| since(e))
+                };
+                let failed = latest(&is_failed).map_or_else(|| self.failure(end, node, partition), |failed| vec![failed]);
+                failed.into_iter().chain(latest(&is_stored))
+            })
+            .collect();
+        if found.is_empty() { self.latest(end, |entry| state_of(entry) == Some(node)).into_iter().collect() } else { found }
+    }
+
+    /// The replicas of a partition in the order of their assignment.
+    fn replicas(&self, partition: &TopicPartition) -> Vec<i32> {
+        let registration = self.lab.world().metadata().and_then(|image| image.partition(partition));
+        registration.map(|registration| registration.replicas.to_vec()).unwrap_or_default()
+    }
+
+    /// Who led a partition.
+    fn leader(&self, before: u64, partition: &TopicPartition) -> Option<NodeId> {
+        match self.election(before, partition).map(|(_, e)| &e.fact) {
+            Some(Fact::LeaderElected { to, .. }) => Some(NodeId(*to)).filter(|leader| leader.0 >= 0),
+            // A topic's first leader is the first in its list.
+            _ => self.replicas(partition).first().map(|first| NodeId(*first)),
+        }
+    }
+
+    /// What kept a record from its leader that was sent with acks=0.
+    fn vanished(&self, (sent, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
+        let leader = self.leader(sent, partition)?;
+        let is_trouble = |e: &Entry| match &e.fact {
+            Fact::Killed | Fact::Stopped | Fact::PowerLost | Fact::DiskLost => e.node == leader,
+            Fact::LinkCut { from, to, .. } => joins(*from, *to, entry.node, leader),
+            Fact::ProduceRefused { partition: p, .. } => p == partition && e.node == leader,
+            _ => false,
+        };
+        self.silence(sent, leader, entry.node).or_else(|| self.facts.since(sent).find(|(_, e)| is_trouble(e)))
+    }
+
+    /// Who else was in the cluster when the last leader was elected, though it was out of sync: with ISR and ELR empty nobody else may lead.
+    fn passed_over(&self, (number, entry): Found) -> Option<Vec<i32>> {
+        let Fact::LeaderElected { partition, to: elected, unclean: true, .. } = &entry.fact else { return None };
+        let led_last = match self.election(number, partition)?.1.fact {
+            Fact::LeaderElected { from, to: -1, .. } => from,
+            Fact::LeaderElected { to, .. } => to,
+            _ => return None,
+        };
+        let has_elr = self.lab.world().controllers.values().any(|controller| controller.settings.elr_enabled);
+        let is_asked = matches!(entry.cause, Cause::Command | Cause::Timer(_));
+        if led_last != *elected || !has_elr || is_asked {
+            return None;
+        }
+        let is_there = |id: &i32| {
+            let state = self.before(self.facts.end()).filter(|(_, e)| e.step <= entry.step).find_map(|(_, e)| match &e.fact {
+                Fact::BrokerUnfenced { broker } if broker == id => Some(true),
+                Fact::BrokerFenced { broker, .. } if broker == id => Some(false),
+                _ => None,
+            });
+            id != elected && state == Some(true)
+        };
+        Some(self.replicas(partition).into_iter().filter(is_there).collect())
+    }
+
+    /// When a producer sent a record.
+    fn sent(&self, before: u64, id: RecordId) -> Option<Found<'a>> {
+        self.latest(before, |e| matches!(&e.fact, Fact::RecordSent { record, .. } if *record == id))
+    }
+
+    /// Why a record that was sent isn't in a log yet.
+    fn delay(&self, id: RecordId) -> Vec<Found<'a>> {
+        let sent = self.sent(self.facts.end(), id);
+        let Some(partition) = sent.and_then(|(_, e)| e.fact.partition()) else { return Vec::new() };
+        self.failure(self.facts.end(), NodeId(id.producer), partition).into_iter().chain(sent).collect()
+    }
+
+    /// The changes that removed the replicas which are not in the ISR.
+    fn removals(&self, before: u64, partition: &TopicPartition) -> Vec<Found<'a>> {
+        let (mut missing, mut found): (Option<Vec<i32>>, _) = (None, Vec::new());
+        for (number, entry) in self.before(before) {
+            let Fact::IsrChanged { partition: of, from, to } = &entry.fact else { continue };
+            if of != partition {
+                continue;
+            }
+            let missing = missing.get_or_insert_with(|| self.replicas(partition).into_iter().filter(|id| !to.contains(id)).collect());
+            let count = missing.len();
+            missing.retain(|id| !from.contains(id) || to.contains(id));
+            if missing.len() < count {
+                found.push((number, entry));
+            }
+            if missing.is_empty() {
+                break;
+            }
+        }
+        found
+    }
+
+    /// How the last acknowledged record came to a new leader before the old one failed.
+    fn copied_in_time(&self, (elected, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
+        let Fact::LeaderElected { from: 0.., to, leader_epoch, .. } = entry.fact else { return None };
+        let kept = self.lab.world().ledger.failover(partition, leader_epoch)?.kept?;
+        let is_copy = |e: &Entry| matches!(e.fact, Fact::Replicated { .. }) && e.fact.is_about_record(partition, kept.offset);
+        self.latest(elected, |e| e.node.0 == to && is_copy(e))
+    }
+
+    /// What let a high watermark advance: every follower in the ISR has copied what lies below, or the last one that had not has left the ISR.
+    fn copies(&self, before: u64, partition: &TopicPartition, to: i64) -> Vec<Found<'a>> {
+        let isr = self.isr(before, partition);
+        let mut copies: BTreeMap<NodeId, Found> = BTreeMap::new();
+        for (number, entry) in self.before(before).filter(|(_, e)| e.fact.partition() == Some(partition)) {
+            match &entry.fact {
+                Fact::IsrChanged { .. } if copies.is_empty() => return vec![(number, entry)],
+                Fact::Replicated { last_offset, .. } if last_offset + 1 >= to && isr.contains(&entry.node.0) => {
+                    copies.entry(entry.node).or_insert((number, entry));
+                }
+                Fact::Appended { .. } if entry.fact.is_about_record(partition, to - 1) => break,
+                _ => {}
+            }
+        }
+        copies.into_values().collect()
+    }
+
+    fn isr(&self, before: u64, partition: &TopicPartition) -> Vec<i32> {
+        match self.latest_of(partition, before, |fact| matches!(fact, Fact::IsrChanged { .. })).map(|(_, e)| &e.fact) {
+            Some(Fact::IsrChanged { to, .. }) => to.clone(),
+            _ => self.replicas(partition),
+        }
+    }
+
+    /// When a leader appended a record.
+    fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
+        let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch);
+        self.latest_of(partition, self.facts.end(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
+    }
+
+    /// When a leader took over that lacks a record. That is before it was appended if its own leader had not heard of the election.
+    fn loss(&self, appended: u64, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
+        let lacks_it = |fact: &Fact| match *fact {
+            Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch > epoch && start_offset <= offset,
+            _ => false,
+        };
+        let is_same_topic = |(_, e): &Found| !matches!(&e.fact, Fact::TopicDeleted { topic } if *topic == partition.topic);
+        let earlier =
+            self.before(appended).take_while(is_same_topic).find(|(_, e)| e.fact.partition() == Some(partition) && lacks_it(&e.fact));
+        earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)))
+    }
+
+    /// What happened to a record and, if it was lost, the election that lost it and what took the last copy.
+    fn record(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<Found<'a>> {
+        let OffsetAndEpoch { epoch, offset } = position;
+        let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
+        let id = match &entry.fact {
+            Fact::Appended { base_offset, records, .. } => records.get((offset - base_offset) as usize).copied(),
+            _ => None,
+        };
+        let mut asked = vec![(appended, entry)];
+        asked.extend(self.latest(self.facts.end(), |e| match (id, &e.fact) {
+            (Some(id), fact) => is_outcome(fact, id),
+            (None, Fact::BatchAcknowledged { leader_epoch, .. }) => *leader_epoch == epoch && e.fact.is_about_record(partition, offset),
+            _ => false,
+        }));
+        if !self.lab.world().ledger.fate(partition, position).lost {
+            let is_committed = |e: &Entry| matches!(e.fact, Fact::HighWatermarkAdvanced { to, .. } if to > offset);
+            asked.extend(self.next_of(partition, appended, is_committed));
+            return asked;
+        }
+        let Some((lost, elected)) = self.loss(appended, partition, position) else { return asked };
+        asked.extend(self.election(lost, partition));
+        // It was on its way to the new leader.
+        let is_too_late = |e: &Entry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
+        asked.extend(self.next_of(partition, lost, |e| is_too_late(e) && e.fact.is_about_record(partition, offset)));
+        // Why the followers didn't copy it in time.
+        let followers = self.isr(appended, partition).into_iter().map(NodeId).filter(|follower| *follower != entry.node);
+        asked.extend(followers.filter_map(|follower| self.silence(lost, follower, entry.node)));
+        // A disk may have lost it before the election, and a replica that still had it truncates its log later.
+        let is_loss = |e: &Entry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
+        asked.extend(self.next_of(partition, appended, |e| is_loss(e) && e.fact.is_about_record(partition, offset)));
+        asked
+    }
+
+    fn election(&self, before: u64, partition: &TopicPartition) -> Option<Found<'a>> {
+        self.latest_of(partition, before, |fact| matches!(fact, Fact::LeaderElected { .. }))
+    }
+
+    /// Why a node is silent: the first fault that stopped it or cut it off from its peer, and still lasts.
+    fn silence(&self, before: u64, node: NodeId, peer: NodeId) -> Option<Found<'a>> {
+        let (mut is_up, mut is_healed, mut first) = (false, false, None);
+        for (number, entry) in self.before(before) {
+            match &entry.fact {
+                Fact::Started | Fact::Connected | Fact::Resumed if entry.node == node => is_up = true,
+                Fact::Killed | Fact::Stopped | Fact::Disconnected | Fact::PowerLost | Fact::DiskLost | Fact::Paused
+                    if entry.node == node && !is_up =>
+                {
+                    first = Some((number, entry))
+                }
+                Fact::LinkHealed { from, to } if joins(*from, *to, node, peer) => is_healed = true,
+                Fact::LinkCut { from, to, .. } if joins(*from, *to, node, peer) && !is_healed => first = Some((number, entry)),
+                _ => {}
+            }
+        }
+        first
+    }
+
+    /// What led to a fact: other facts, or the beginning of the chain.
+    fn causes(&self, (number, entry): Found<'a>) -> (Vec<Found<'a>>, Option<Root>) {
+        // A program outside that sends a batch again has its reasons.
+        let is_again = matches!(entry.fact, Fact::BatchRetried { .. });
+        if let (Cause::Command | Cause::Stream, Origin::Command(id), false) = (entry.cause, entry.origin, is_again) {
+            return (Vec::new(), Some(Root::Command(id)));
+        }
+        if let Fact::RecordSent { .. } = entry.fact {
+            return (Vec::new(), self.sending_command(entry).map(Root::Command));
+        }
+        let special = self.special_causes((number, entry));
+        if special.is_empty() { self.origin((number, entry)) } else { (special, None) }
+    }
+
+    /// The command behind a record that had to wait for metadata.
+    fn sending_command(&self, entry: &Entry) -> Option<u64> {
+        let name = self.lab.world().name(entry.node);
+        let is_it = |command: &Command| sender(command) == Some(&name);
+        let sent = self.lab.commands().iter().rfind(|recorded| recorded.when.at <= entry.at && is_it(&recorded.command))?;
+        Some(sent.id.0)
+    }
+
+    /// Causes that didn't arrive in a message: a fault that silences a node, or an earlier change that the node only now noticed.
+    fn special_causes(&self, (number, entry): Found<'a>) -> Vec<Found<'a>> {
+        let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
+        let node = entry.node;
+        let found = match &entry.fact {
+            Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => {
+                self.silence(number, NodeId(*broker), node)
+            }
+            Fact::IsrProposed { from, to, .. } => {
+                let gone = from.iter().filter(|id| !to.contains(id)).map(|id| NodeId(*id));
+                return gone.filter_map(|follower| self.silence(number, follower, node)).collect();
+            }
+            Fact::IsrChanged { partition, from, to } => {
+                let is_proposal = |fact: &Fact| matches!(fact, Fact::IsrProposed { from: a, to: b, .. } if (a, b) == (from, to));
+                self.decision((number, entry)).or_else(|| self.latest_of(partition, number, is_proposal))
+            }
+            Fact::LeaderElected { partition, to: -1, .. } => {
+                return self.decision((number, entry)).into_iter().chain(self.removals(number, partition)).collect();
+            }
+            Fact::LeaderElected { .. } => self.decision((number, entry)),
+            Fact::BecameLeader { partition, .. } | Fact::BecameFollower { partition, .. } => self.election(number, partition),
+            Fact::Truncated { partition, .. } => {
+                let started = self.latest(number, |e| e.node == node && e.fact == Fact::Started);
+                let elected = self.election(number, partition);
+                return started.filter(|started| elected.is_none_or(|elected| started.0 > elected.0)).into_iter().chain(elected).collect();
+            }
+            Fact::Appended { partition, client: Some(client), .. } => {
+                // The same batch may have come to nothing before.
+                let is_attempt = |fact: &Fact| matches!(fact, Fact::BatchRetried { .. } | Fact::BatchAcknowledged { .. });
+                let last = self.latest(number, |e| e.node == *client && e.fact.partition() == Some(partition) && is_attempt(&e.fact));
+                last.filter(|(_, e)| matches!(e.fact, Fact::BatchRetried { .. }))
+            }
+            Fact::Appended { partition, records, .. } => {
+                let sent = records.last().and_then(|last| self.sent(number, *last));
+                // What was sent to a dead leader waited for the next one.
+                let elected = self.election(number, partition).filter(|elected| sent.is_some_and(|sent| elected.0 > sent.0));
+                return sent.into_iter().chain(elected).collect();
+            }
+            Fact::RecordAcknowledged { record, offset: None, .. } => self.sent(number, *record),
+            Fact::RecordAcknowledged { record, partition, offset: Some(offset), .. } => {
+                let committed = self.committed(entry, partition, *offset);
+                committed.or_else(|| latest(&|f| matches!(f, Fact::Appended { records, .. } if records.contains(record))))
+            }
+            // Since this election the fetch was out of date.
+            Fact::FetchIgnored { partition, .. } => self.election(number, partition),
+            Fact::Replicated { partition, base_offset, .. } => {
+                self.latest_of(partition, number, |f| matches!(f, Fact::Appended { last_offset, .. } if last_offset >= base_offset))
+            }
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
+                let is_appended = |fact: &Fact| matches!(fact, Fact::Appended { base_offset: base, .. } if base == base_offset);
+                self.committed(entry, partition, *last_offset).or_else(|| self.latest_of(partition, number, is_appended))
+            }
+            Fact::HighWatermarkAdvanced { partition, to, .. } => return self.copies(number, partition, *to),
+            Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
+                if let Some(before) = self.read_before(number, node, partition, *first_offset) {
+                    return self.assignment(number, node, partition).into_iter().chain([before]).collect();
+                }
+                let is_shared = self.lab.world().share_consumer(node).is_some();
+                self.latest_of(partition, number, |f| match f {
+                    // The leader lent them to a member of a share group.
+                    Fact::RecordsShared { last_offset: last, change: ShareChange::Acquired { .. }, .. } => is_shared && last == last_offset,
+                    Fact::HighWatermarkAdvanced { to, .. } => to > last_offset,
+                    _ => false,
+                })
+            }
+            Fact::OffsetsSkipped { partition, .. } => {
+                self.latest_of(partition, number, |fact| matches!(fact, Fact::MarkerAppended { .. } | Fact::LogCompacted { .. }))
+            }
+            Fact::PositionReset { partition, .. } => self.assignment(number, node, partition),
+            Fact::RecordsShared { .. } => self.cause_of_sharing(number, &entry.fact),
+            Fact::RecordFailed { record, partition: Some(partition), .. } => {
+                let (failure, sent) = (self.failure(number, node, partition), self.sent(number, *record));
+                return failure.into_iter().chain(sent).chain(self.successor((number, entry))).collect();
+            }
+            Fact::TransactionFailed { .. } => self.successor((number, entry)),
+            Fact::BatchRetried { partition, .. } | Fact::RequestFailed { partition: Some(partition), .. } => {
+                return self.failure(number, node, partition);
+            }
+            Fact::ProduceRefused { partition, error: ErrorCode::NotEnoughReplicas } => return self.removals(number, partition),
+            Fact::ProduceRefused { partition, error: ErrorCode::NotLeaderOrFollower } => self.election(number, partition),
+            Fact::PartitionsRevoked { group, .. } => latest(&|f| matches!(f, Fact::RebalanceStarted { group: g, .. } if g == group)),
+            // Who joined or left is reported first.
+            Fact::RebalanceStarted { group, .. } => self.latest(number, |e| match &e.fact {
+                Fact::MemberJoined { group: g, .. } | Fact::MemberLeft { group: g, .. } => {
+                    g == group && (e.step, e.node) == (entry.step, node)
+                }
+                _ => false,
+            }),
+            // The application stopped, or it works on what it has read.
+            Fact::PollOverdue { .. } => {
+                self.latest(number, |e| e.node == node && matches!(e.fact, Fact::PollingStopped | Fact::Paused | Fact::RecordsRead { .. }))
+            }
+            Fact::ConnectionLost { to, .. } => self.silence(number, *to, node),
+            Fact::MemberLeft { member, expired: true, .. } => {
+                let world = self.lab.world();
+                let client = world.consumers().find(|(_, c)| is_client(member, &c.name)).map(|(client, _)| *client);
+                client.or_else(|| world.share_member(member)).and_then(|client| self.silence(number, client, node))
+            }
+            Fact::ControllerResigned { .. } => latest(&|f| matches!(f, Fact::ControllerElected { broker, .. } if *broker != node.0)),
+            Fact::MetadataTruncated { .. } => self.latest(number, |e| matches!(e.fact, Fact::ControllerActivated { .. }) && e.node != node),
+            Fact::QuorumElectionStarted { .. } | Fact::ControllerRenounced { .. } => {
+                let voters = self.lab.world().controllers.keys().map(|id| NodeId(*id)).filter(|other| *other != node);
+                voters.filter_map(|other| self.silence(number, other, node)).max_by_key(|(number, _)| *number)
+            }
+            _ => None,
+        };
+        found.into_iter().collect()
+    }
+
+    /// How another producer took over the id of one that was fenced.
+    fn successor(&self, (number, entry): Found) -> Option<Found<'a>> {
+        let (Fact::RecordFailed { error, .. } | Fact::TransactionFailed { error, .. }) = &entry.fact else { return None };
+        if !matches!(*error, Exception::Error(ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced)) {
+            return None;
+        }
+        let id = |e: &Entry| if let Fact::ProducerIdAssigned { producer_id, .. } = e.fact { Some(producer_id) } else { None };
+        let own = self.before(number).filter(|(_, e)| e.node == entry.node).find_map(|(_, e)| id(e))?;
+        self.latest(number, |e| id(e) == Some(own)).filter(|(_, e)| e.node != entry.node)
+    }
+
+    /// When a consumer's group had read an offset already.
+    fn read_before(&self, number: u64, node: NodeId, partition: &TopicPartition, offset: i64) -> Option<Found<'a>> {
+        let group = self.lab.world().consumer(node)?.group.as_ref()?;
+        let members = self.lab.members_since(group);
+        let is_member = |e: &Entry| members.get(&e.node).is_some_and(|since| *since <= e.at);
+        self.latest(number, |e| matches!(e.fact, Fact::RecordsRead { .. }) && e.fact.is_about_record(partition, offset) && is_member(e))
+    }
+
+    /// How a consumer got a partition.
+    fn assignment(&self, number: u64, node: NodeId, partition: &TopicPartition) -> Option<Found<'a>> {
+        self.latest(number, |e| match &e.fact {
+            Fact::PartitionsAssigned { partitions, .. } => e.node == node && partitions.contains(partition),
+            _ => false,
+        })
+    }
+
+    /// Why a share group's record changed hands: what happened to it before, or what silenced the member that had it.
+    fn cause_of_sharing(&self, number: u64, fact: &Fact) -> Option<Found<'a>> {
+        let Fact::RecordsShared { group, partition, first_offset, member, change, .. } = fact else { return None };
+        if let (ShareChange::MemberGone, Some(member)) = (change, member) {
+            let node = self.lab.world().share_member(member);
+            let ended =
+                self.latest(number, |e| Some(e.node) == node && matches!(e.fact, Fact::Killed | Fact::Stopped | Fact::Disconnected));
+            if ended.is_some() {
+                return ended;
+            }
+        }
+        self.latest_of(partition, number, |f| match f {
+            Fact::RecordsShared { group: g, .. } => g == group && f.is_about_record(partition, *first_offset),
+            Fact::HighWatermarkAdvanced { to, .. } => to > first_offset,
+            _ => false,
+        })
+    }
+
+    /// The decision about a broker in the same step that made the controller change a partition.
+    fn decision(&self, (number, entry): Found) -> Option<Found<'a>> {
+        let is_same = |(_, e): &Found| (e.step, e.node) == (entry.step, entry.node);
+        let earlier = self.before(number).take_while(is_same);
+        earlier.chain(self.facts.since(number + 1).take_while(is_same)).find(|(_, e)| moves_leaders(&e.fact))
+    }
+
+    /// Why a produce request failed: it was refused, there was no leader, or the leader or its followers were silent.
+    fn failure(&self, number: u64, producer: NodeId, partition: &TopicPartition) -> Vec<Found<'a>> {
+        let answered = self.latest(number, |e| match &e.fact {
+            Fact::ProduceRefused { partition: p, .. } => p == partition,
+            Fact::RecordAcknowledged { partition: p, .. } | Fact::BatchAcknowledged { partition: p, .. } => {
+                p == partition && e.node == producer
+            }
+            Fact::FaultInjected { api, client, .. } => *api == Api::Produce && *client == producer,
+            _ => false,
+        });
+        if let Some(refused) = answered.filter(|(_, e)| matches!(e.fact, Fact::ProduceRefused { .. } | Fact::FaultInjected { .. })) {
+            return vec![refused];
+        }
+        let Some(leader) = self.leader(number, partition) else { return self.election(number, partition).into_iter().collect() };
+        if let Some(silence) = self.silence(number, leader, producer) {
+            return vec![silence];
+        }
+        let followers = self.replicas(partition).into_iter().map(NodeId).filter(|id| *id != leader);
+        followers.filter_map(|follower| self.silence(number, follower, leader)).collect()
+    }
+
+    /// What a response waited for with acks=all: the high watermark.
+    fn committed(&self, response: &Entry, partition: &TopicPartition, offset: i64) -> Option<Found<'a>> {
+        let is_it = |fact: &Fact| matches!(fact, Fact::HighWatermarkAdvanced { to, .. } if *to > offset);
+        self.reported_together(response.origin).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(&e.fact))
+    }
+
+    /// The facts that a node reported together.
+    fn reported_together(&self, origin: Origin) -> impl Iterator<Item = Found<'a>> {
+        let first = match origin {
+            Origin::Fact(first) => first,
+            Origin::Command(_) => self.facts.end(),
+        };
+        let act = self.facts.get(first).map(|e| (e.step, e.node));
+        self.facts.since(first).take_while(move |(_, e)| Some((e.step, e.node)) == act)
+    }
+
+    /// The nearest related fact among those that led here, or the command or timer that started it all.
+    fn origin(&self, (number, entry): Found<'a>) -> (Vec<Found<'a>>, Option<Root>) {
+        let mut origin = entry.origin;
+        loop {
+            match (origin, entry.cause) {
+                (Origin::Command(_), Cause::Timer(timer)) => return (Vec::new(), Some(Root::Timer(timer))),
+                (Origin::Command(id), _) => return (Vec::new(), Some(Root::Command(id))),
+                (Origin::Fact(first), _) => {
+                    let Some(led) = self.facts.get(first).filter(|_| first < number) else { return (Vec::new(), None) };
+                    let related = self.reported_together(origin).filter(|(cause, e)| *cause < number && is_related(e, entry)).last();
+                    if let Some(related) = related {
+                        return (vec![related], None);
+                    }
+                    origin = led.origin;
+                }
+            }
+        }
+    }
+}
+
+/// The instant of the command or timer that a fact goes back to.
+pub fn began_at(lab: &Lab, fact: u64) -> Option<Micros> {
+    let mut number = fact;
+    loop {
+        let entry = lab.facts().get(number)?;
+        match (entry.cause, entry.origin) {
+            (Cause::Timer(_), _) => return Some(entry.at),
+            (_, Origin::Command(id)) => {
+                return lab.command(id).map(|recorded| recorded.when.at.min(entry.at));
+            }
+            (_, Origin::Fact(first)) if first < number => number = first,
+            (_, Origin::Fact(_)) => return Some(entry.at),
+        }
+    }
+}
+
+fn joins(from: NodeId, to: NodeId, a: NodeId, b: NodeId) -> bool {
+    (from, to) == (a, b) || (from, to) == (b, a)
+}
+
+fn is_outcome(fact: &Fact, id: RecordId) -> bool {
+    matches!(fact, Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } if *record == id)
+}
+
+/// Whether a fact tells what became of a record that was sent.
+fn settles(fact: &Fact, id: RecordId) -> bool {
+    is_outcome(fact, id) || matches!(fact, Fact::Appended { records, .. } if records.contains(&id))
+}
+
+fn state_of(entry: &Entry) -> Option<NodeId> {
+    match entry.fact {
+        Fact::Started
+        | Fact::Killed
+        | Fact::Stopped
+        | Fact::Connected
+        | Fact::Disconnected
+        | Fact::PowerLost
+        | Fact::DiskLost
+        | Fact::Paused
+        | Fact::Resumed
+        | Fact::ControllerActivated { .. }
+        | Fact::ControllerRenounced { .. }
+        | Fact::RecordFailed { .. }
+        | Fact::BatchRetried { .. }
+        | Fact::PartitionsRevoked { .. }
+        | Fact::PartitionsAssigned { .. }
+        | Fact::PollingStopped
+        | Fact::PollingResumed
+        | Fact::PollOverdue { .. }
+        | Fact::ConsumerFailed { .. } => Some(entry.node),
+        Fact::BrokerFenced { broker, .. } | Fact::BrokerUnfenced { broker } | Fact::ShutdownStarted { broker } => Some(NodeId(broker)),
+        _ => None,
+    }
+}
+
+fn is_related(cause: &Entry, effect: &Entry) -> bool {
+    // A fact of the same kind would only repeat it: skip to what caused that one.
+    if std::mem::discriminant(&cause.fact) == std::mem::discriminant(&effect.fact) {
+        return false;
+    }
+    if matches!(cause.fact, Fact::FaultInjected { client, .. } if client == effect.node) {
+        return true;
+    }
+    match (cause.subject(), effect.fact.partition()) {
+        (Subject::Topic(topic), Some(partition)) => partition.topic == *topic,
+        (_, Some(partition)) => cause.fact.partition() == Some(partition),
+        (subject, None) => subject == effect.subject(),
+    }
+}

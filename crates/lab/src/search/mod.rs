@@ -1,0 +1,510 @@
+//! "Can this lose my data?" Searches for the fewest and mildest faults that break a promise, at every instant at which they can make a difference.
+//!
+//! First runs without any fault, then with one, with two and so on: each finished level is a statement. Random runs can follow.
+
+pub mod counting;
+pub mod fault;
+pub mod inquiry;
+mod instants;
+pub mod odds;
+mod outline;
+mod random;
+pub mod remedy;
+pub mod report;
+mod run;
+pub mod schedule;
+pub mod traffic;
+
+use crate::world::error::{LineError, ScenarioError};
+use crate::kafka::record::TopicPartition;
+use crate::lab::player::Player;
+use crate::sim::{EPOCH, Micros};
+use crate::world::World;
+use crate::world::account::{self, Account};
+use crate::world::command::{Command, Promise};
+use crate::world::fate::OffsetAndEpoch;
+use crate::world::grammar::{Expected, ParseError};
+use fault::{Fault, Role};
+use instants::{FaultAt, Instants, order};
+use outline::Outline;
+use report::{Level, Question, Report, Share, Tally};
+use run::Run;
+use schedule::{Found, Schedule, Strike};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::rc::Rc;
+
+/// Why there can be no search.
+#[derive(Clone, Debug, PartialEq)]
+pub enum SearchError {
+    /// A line of the scenario.
+    Scenario(ScenarioError),
+    /// What clients should do meanwhile.
+    Meanwhile(Box<str>, Box<LineError>),
+    /// Who may fail: what was found, and what was expected.
+    Nodes(String),
+    /// The line that should say what must not break.
+    Promise(Box<str>, Box<LineError>),
+}
+
+impl From<ScenarioError> for SearchError {
+    fn from(error: ScenarioError) -> SearchError {
+        SearchError::Scenario(error)
+    }
+}
+
+impl fmt::Display for SearchError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SearchError::Scenario(error) => error.fmt(f),
+            SearchError::Meanwhile(line, cause) | SearchError::Promise(line, cause) => write!(f, "{line}: {cause}"),
+            SearchError::Nodes(cause) => f.write_str(cause),
+        }
+    }
+}
+
+impl std::error::Error for SearchError {}
+
+/// How many faults had struck before, and the last one in the state that it found.
+type Key = (usize, u64);
+
+/// The phases of a search, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// One run without faults finds the instants at which a fault can make a difference.
+    WithoutFaults,
+    /// All cases with one fault are tried, then all with two, and so on.
+    Levels,
+    Random,
+    Done,
+}
+
+/// A run that has begun.
+#[derive(Clone, Debug)]
+struct Running {
+    run: Run,
+    schedule: Schedule,
+    key: Key,
+    instants: Option<Instants>,
+    /// The same run at its last fault, if more are to strike after that.
+    from: Option<Run>,
+}
+
+/// A run along which further faults strike.
+#[derive(Clone, Debug)]
+struct Branch {
+    run: Run,
+    schedule: Schedule,
+    key: Key,
+    /// Those still to be tried, the first one last, with their indexes.
+    squares: Vec<(usize, FaultAt)>,
+    tally: Tally,
+}
+
+#[derive(Clone, Debug)]
+pub struct Search {
+    report: Report,
+    share: Share,
+    promise: Promise,
+    /// Where the scenario ends.
+    base: Run,
+    /// The same, once clients were given what they do meanwhile.
+    begun: Run,
+    meanwhile: Vec<Command>,
+    faults: Vec<Rc<Fault>>,
+    lasts: Micros,
+    /// All cases of one fault.
+    squares: Vec<FaultAt>,
+    /// What was lost before the search began.
+    lost: Vec<(TopicPartition, OffsetAndEpoch)>,
+    running: Option<Running>,
+    branches: Vec<Branch>,
+    /// The square of the first branch that is being tried.
+    at: usize,
+    /// What came of a fault in a state, by how many faults had struck before.
+    known: BTreeMap<Key, Tally>,
+    best: Option<Schedule>,
+    /// An earlier search that this one continues.
+    kept: Option<Report>,
+    phase: Phase,
+}
+
+impl Search {
+    /// Prepares one share of a search.
+    ///
+    /// # Errors
+    /// What is wrong with the question.
+    pub fn new(mut question: Question, share: Share) -> Result<Search, SearchError> {
+        let base = World::from_scenario(&question.scenario)?;
+        let mut nodes = fault::nodes(&base, &question.nodes).map_err(SearchError::Nodes)?;
+        let is_left_out = |own: Vec<_>| !own.is_empty() && !own.iter().any(|node| nodes.contains(node));
+        let other_roles = Role::ALL.into_iter().filter(|role| is_left_out(role.nodes(&base))).collect();
+        nodes.retain(|node| !question.spared.contains(&base.name(*node).to_string()));
+        if question.meanwhile.is_empty() {
+            question.meanwhile = traffic::usual(&base, question.topic.as_deref());
+        }
+        let meanwhile = question.meanwhile.clone();
+        let promise = question.promise.clone();
+        // Whether records are there can be seen in the end, without following what clients go through.
+        let account = (promise != Promise::NothingLost).then(|| Account::begin(&base));
+        let all = Fault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
+        let faults: Vec<Rc<Fault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
+        let lasts = *question.lasts.get_or_insert(fault::usual_duration(&base));
+        let lost = account::lost(&base);
+        let base = Run::new(base, account);
+        let mut begun = base.clone();
+        begun.give(&meanwhile).map_err(|(index, refusal)| {
+            let line = question.meanwhile.get(index).map(Command::to_string).unwrap_or_default();
+            SearchError::Meanwhile(line.into(), Box::new(LineError::Refused(refusal)))
+        })?;
+        let run = begun.clone();
+        let instants = Some(Instants::new(&run.world, &faults, question.every_step));
+        let schedule = Schedule { meanwhile: meanwhile.clone(), strikes: Vec::new() };
+        let report = Report {
+            question,
+            shares: vec![share],
+            faults: faults.iter().map(ToString::to_string).collect(),
+            other_roles,
+            other_topics: traffic::other_topics(&base.world, &meanwhile),
+            levels: vec![Level { faults: 0, cases: 1, tally: Tally::default(), is_done: false }],
+            squares: Vec::new(),
+            random: Tally::default(),
+            found: None,
+        };
+        Ok(Search {
+            report,
+            share,
+            promise,
+            base,
+            begun,
+            meanwhile,
+            faults,
+            lasts,
+            squares: Vec::new(),
+            lost,
+            running: Some(Running { run, schedule, key: Key::default(), instants, from: None }),
+            branches: Vec::new(),
+            at: 0,
+            known: BTreeMap::new(),
+            best: None,
+            kept: None,
+            phase: Phase::WithoutFaults,
+        })
+    }
+
+    /// Whether a run like the found one keeps the promise from where the search begins; `None` if it isn't possible.
+    pub fn keeps_promise(&self, run: &str) -> Option<bool> {
+        let mut lab = Player::open(run).ok()?.lab;
+        lab.seek(self.base.world.now);
+        lab.review_since(lab.world()).verdicts.iter().find(|verdict| verdict.promise == self.promise).map(|verdict| verdict.is_kept)
+    }
+
+    /// Goes on with a search of one share that was stopped. What it was trying at the time begins anew.
+    ///
+    /// # Errors
+    /// What is wrong with the question.
+    pub fn resume(kept: Report) -> Result<Search, SearchError> {
+        let share = kept.shares.first().copied().unwrap_or(Share::ALL);
+        let search = Search::new(kept.question.clone(), share)?;
+        Ok(Search { kept: Some(kept), ..search })
+    }
+
+    /// What it has tried and found so far.
+    pub fn report(&self) -> &Report {
+        &self.report
+    }
+
+    /// When the search begins.
+    pub fn begins_at(&self) -> Micros {
+        self.base.world.now - EPOCH
+    }
+
+    /// Goes on for at most so many steps of a cluster. False once nothing is left to do.
+    pub fn advance(&mut self, steps: usize) -> bool {
+        let Some(mut running) = self.running.take() else {
+            return match self.phase {
+                Phase::Levels => self.begin(),
+                Phase::Random => self.begin_random(),
+                Phase::WithoutFaults | Phase::Done => false,
+            };
+        };
+        let Running { run, instants, .. } = &mut running;
+        let is_over = run.advance(steps, |world, facts| {
+            if let Some(instants) = instants {
+                instants.hear(world, facts);
+            }
+        });
+        if is_over {
+            self.ended(running);
+        } else {
+            self.running = Some(running);
+        }
+        true
+    }
+
+    /// About how many cases there are with one fault, with two and so on, and how many runs it took to know that. The run without a fault must
+    /// have ended.
+    pub fn price(&self, faults: usize) -> (Vec<u64>, Micros) {
+        let one = self.squares.len() as u64;
+        let (mut next, mut runs) = (0, 0);
+        for row in self.squares.chunk_by(|a, b| a.fault == b.fault) {
+            let Some(square) = row.get(row.len() / 2) else { continue };
+            if let Some((_, squares)) = self.followed(&self.schedule_of(*square)) {
+                next += squares.len() as u64 * row.len() as u64;
+                runs += 1;
+            }
+        }
+        let each = next / one.max(1);
+        ((0..faults as u32).map(|more| one.saturating_mul(each.saturating_pow(more))).collect(), runs)
+    }
+
+    /// The schedule in which only this fault strikes.
+    fn schedule_of(&self, FaultAt { when, fault }: FaultAt) -> Schedule {
+        let strike = Strike { when, fault: self.faults[fault].clone(), lasts: self.lasts };
+        Schedule { meanwhile: self.meanwhile.clone(), strikes: vec![strike] }
+    }
+
+    /// The index of its last fault.
+    fn last_of(&self, schedule: &Schedule) -> Option<usize> {
+        let last = schedule.strikes.last()?;
+        self.faults.iter().position(|fault| *fault == last.fault)
+    }
+
+    /// Runs a schedule to the end, and gives the cases with one fault more. `None` if one of its faults is not possible.
+    fn followed(&self, schedule: &Schedule) -> Option<(Run, Vec<FaultAt>)> {
+        let mut run = schedule.play(&self.base)?;
+        let mut instants = Instants::new(&run.world, &self.faults, self.report.question.every_step);
+        run.advance(usize::MAX, |world, facts| instants.hear(world, facts));
+        Some((run, instants.squares(&self.faults, self.last_of(schedule))))
+    }
+
+    /// The run behind a square, by its index: one that breaks the promise or, if none does, the one in which only this fault strikes.
+    pub fn run_of(&self, square: usize) -> Option<Found> {
+        let alone = self.schedule_of(*self.squares.get(square)?);
+        let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
+        let breaking = is_broken.then(|| self.breaking(alone.clone(), self.level().faults)).flatten();
+        let schedule = breaking.unwrap_or(alone);
+        let (run, _) = self.followed(&schedule)?;
+        Some(schedule.told(&self.report.question, self.base.world.when(), run.world.now))
+    }
+
+    /// The first schedule with up to so many faults that begins like this one and breaks the promise.
+    fn breaking(&self, schedule: Schedule, faults: usize) -> Option<Schedule> {
+        let (run, squares) = self.followed(&schedule)?;
+        if schedule.strikes.len() >= faults {
+            return self.is_broken(&run).then_some(schedule);
+        }
+        squares.into_iter().find_map(|square| {
+            let mut longer = schedule.clone();
+            longer.strikes.extend(self.schedule_of(square).strikes);
+            self.breaking(longer, faults)
+        })
+    }
+
+    /// The level that is being searched, or was last.
+    pub fn level(&self) -> Level {
+        self.report.levels.last().copied().expect("the run without a fault comes first")
+    }
+
+    /// Begins the next run. False if there is none.
+    fn begin(&mut self) -> bool {
+        let Some(branch) = self.branches.last_mut() else { return false };
+        let Some((index, square)) = branch.squares.pop() else {
+            if let Some(Branch { key, tally, .. }) = self.branches.pop() {
+                if self.branches.is_empty() { self.finish_level() } else { self.count(key, tally) }
+            }
+            return true;
+        };
+        branch.run.go_to(square.when);
+        let fault = &self.faults[square.fault];
+        let question = &self.report.question;
+        let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault));
+        let level = self.report.levels.len() - 1;
+        // An outline has neither jitter nor timers such as `linger.ms`, and these decide a race. Single faults are few enough to run them all.
+        let is_run_anyway = question.equal_states || (level == 1 && fault.reaction > 0);
+        let known = self.known.get(&key).copied().filter(|_| !is_run_anyway);
+        let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
+        schedule.strikes.push(Strike { when: run.world.when(), fault: fault.clone(), lasts: self.lasts });
+        let is_last = schedule.strikes.len() == level;
+        if self.branches.len() == 1 {
+            self.at = index;
+        }
+        if let Some(known) = known {
+            let again = known.again();
+            self.tried(again);
+            self.count(key, again);
+        } else if !run.strike(fault, self.lasts) {
+            // A broker that is down can't be killed, so nothing differs.
+            let same = Tally { same: u64::from(is_last), ..Tally::default() };
+            self.tried(same);
+            self.count(key, same);
+        } else {
+            let instants = (!is_last || level < question.faults).then(|| Instants::new(&run.world, &self.faults, question.every_step));
+            let from = (!is_last).then(|| run.clone());
+            self.running = Some(Running { run, schedule, key, instants, from });
+        }
+        true
+    }
+
+    fn ended(&mut self, Running { run, schedule, key, instants, from }: Running) {
+        let squares = instants.map(|instants| instants.squares(&self.faults, self.last_of(&schedule))).unwrap_or_default();
+        if let Some(run) = from {
+            let squares = squares.into_iter().enumerate().collect();
+            self.branches.push(Branch { run, schedule, key, squares: in_order(squares), tally: Tally::default() });
+            return;
+        }
+        let is_broken = self.is_broken(&run);
+        if is_broken && self.best.as_ref().is_none_or(|best| schedule.kinds() < best.kinds()) {
+            self.best = Some(schedule);
+        }
+        // Of equal states, the next level goes on from the first.
+        let first = self.known.get(&key).filter(|_| !self.report.question.equal_states);
+        let next = first.map_or(squares.len() as u64, |first| first.next);
+        let tally = Tally { run: 1, same: 0, broken: u64::from(is_broken), next };
+        if self.phase == Phase::Random {
+            self.report.random.add(tally);
+            if is_broken {
+                self.conclude();
+            }
+        } else if self.phase == Phase::WithoutFaults {
+            self.squares = squares;
+            let told = |square: &FaultAt| report::Square { fault: square.fault, at: square.when.at - EPOCH, tally: None };
+            self.report.squares = self.squares.iter().map(told).collect();
+            let next = self.share.range(self.squares.len()).len() as u64;
+            self.tried(Tally { next, ..tally });
+            self.finish_level();
+        } else {
+            self.tried(tally);
+            self.count(key, tally);
+        }
+    }
+
+    /// Adds cases to the present level.
+    fn tried(&mut self, tally: Tally) {
+        if let Some(level) = self.report.levels.last_mut() {
+            level.tally.add(tally);
+        }
+    }
+
+    /// Keeps what came of a fault and of all that strike after it.
+    fn count(&mut self, key: Key, tally: Tally) {
+        self.known.insert(key, tally);
+        if let [only] = &mut self.branches[..] {
+            only.tally.add(tally);
+            if let Some(square) = self.report.squares.get_mut(self.at) {
+                square.tally = Some(tally);
+            }
+        } else if let Some(branch) = self.branches.last_mut() {
+            branch.tally.add(tally);
+        }
+    }
+
+    fn finish_level(&mut self) {
+        let Some(level) = self.report.levels.last_mut() else { return };
+        level.is_done = true;
+        let (faults, next, is_broken) = (level.faults, level.tally.next, level.tally.broken > 0);
+        if is_broken {
+            return self.conclude();
+        }
+        if faults < self.report.question.faults {
+            self.report.levels.push(Level { faults: faults + 1, cases: next, tally: Tally::default(), is_done: false });
+            self.report.squares.iter_mut().for_each(|square| square.tally = None);
+            if let Some(kept) = self.kept.take() {
+                self.take_up(kept);
+            }
+            self.known.clear();
+            self.phase = Phase::Levels;
+            self.search_level();
+        } else {
+            self.phase = Phase::Random;
+        }
+    }
+
+    /// Continues where an earlier search stopped: only whole squares count. Those that broke the promise are tried again, because only the run
+    /// itself can be shrunk and told.
+    fn take_up(&mut self, kept: Report) {
+        if kept.squares.is_empty() {
+            return;
+        }
+        self.report = kept;
+        self.report.squares.iter_mut().for_each(|square| _ = square.tally.take_if(|tally| tally.broken > 0));
+        if let Some(level) = self.report.levels.last_mut() {
+            level.tally = Tally::default();
+            self.report.squares.iter().filter_map(|square| square.tally).for_each(|tally| level.tally.add(tally));
+        }
+    }
+
+    fn search_level(&mut self) {
+        let schedule = Schedule { meanwhile: self.meanwhile.clone(), strikes: Vec::new() };
+        let own = self.share.range(self.squares.len());
+        let is_open = |index: &usize| self.report.squares.get(*index).is_some_and(|square| square.tally.is_none());
+        let squares = own.filter(is_open).map(|index| (index, self.squares[index])).collect();
+        self.branches.push(Branch {
+            run: self.begun.clone(),
+            schedule,
+            key: Key::default(),
+            squares: in_order(squares),
+            tally: Tally::default(),
+        });
+    }
+
+    fn begin_random(&mut self) -> bool {
+        let own = self.share.range(self.report.question.random);
+        let number = own.start + self.report.random.run as usize;
+        if !own.contains(&number) {
+            self.phase = Phase::Done;
+            return false;
+        }
+        let schedule = random::schedule(&self.base.world, &self.faults, &self.meanwhile, self.lasts, number as u64);
+        match schedule.play(&self.base) {
+            Some(run) => self.running = Some(Running { run, schedule, key: Key::default(), instants: None, from: None }),
+            None => self.report.random.add(Tally { run: 1, ..Tally::default() }),
+        }
+        true
+    }
+
+    /// Whether a run has broken the promise.
+    fn is_broken(&self, run: &Run) -> bool {
+        match &run.account {
+            Some(account) => !self.promise.judge(&account.report(&run.world), &run.world).is_kept,
+            None => account::lost(&run.world).iter().any(|record| !self.lost.contains(record)),
+        }
+    }
+
+    /// Ends the search with the mildest run so far that breaks the promise, after it has shrunk that to the fewest steps.
+    pub fn conclude(&mut self) {
+        (self.phase, self.running) = (Phase::Done, None);
+        self.branches.clear();
+        let Some(best) = self.best.take() else { return };
+        let ends = |schedule: &Schedule| {
+            let mut run = schedule.play(&self.base)?;
+            run.advance(usize::MAX, |_, _| {});
+            self.is_broken(&run).then_some(run.world.now)
+        };
+        let shrunk = best.shrunk(&self.base.world, |schedule| ends(schedule).is_some());
+        let end = ends(&shrunk).unwrap_or(self.base.world.now);
+        self.report.found = Some(shrunk.told(&self.report.question, self.base.world.when(), end));
+    }
+}
+
+/// Reads what must not break.
+///
+/// # Errors
+/// What is wrong with the line.
+pub fn promise(line: &str) -> Result<Promise, SearchError> {
+    let error = match Command::parse(line) {
+        Ok(Command::Promise(promise)) => return Ok(promise),
+        Ok(_) => {
+            let found = line.split_whitespace().next().unwrap_or_default().to_owned();
+            ParseError { column: 1, found, expected: Expected::OneOf(vec!["promise"]), nearest: None }
+        }
+        Err(error) => error,
+    };
+    Err(SearchError::Promise(line.into(), Box::new(LineError::Unreadable(error))))
+}
+
+/// Sorts squares by time, the first one last.
+fn in_order(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
+    squares.sort_by_cached_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
+    squares
+}

@@ -1,0 +1,820 @@
+//! The account of a run: how long each client waited for an ack or for records, and what was refused, given up, lost, stored or read twice.
+//!
+//! It observes a world from outside: it begins at any instant, and is told the facts from then on. Whatever concludes how a run went asks here.
+
+mod history;
+mod holes;
+mod lane;
+mod leaders;
+mod report;
+
+pub use lane::Lane;
+pub use report::{Again, Case, Client, ClientReport, Report, Seen, Tally, Wait, Worst};
+
+use crate::kafka::protocol::Api;
+use super::World;
+use super::command::Subscription;
+use super::fate::OffsetAndEpoch;
+use super::trace::Entry;
+use crate::kafka::clients::library::Library;
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::fact::{Fact, ShareChange};
+use crate::kafka::log::Log;
+use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::record::{RecordId, TopicPartition, is_internal};
+use crate::sim::{Micros, NodeId, SortedMap};
+use history::{FactAt, History};
+use holes::Holes;
+use leaders::Leaders;
+use report::longest;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+
+/// The order of so many keys is followed for each reader; of others nothing is said.
+const MOST_KEYS: usize = 1_000;
+/// Of so many records that a partition's readers have yet to read, the keys are known.
+const MOST_STORED: usize = 10_000;
+
+/// A record without an answer.
+#[derive(Clone, Debug)]
+struct Open {
+    partition: TopicPartition,
+    key: Option<Rc<str>>,
+    since: Micros,
+    /// Whether a leader has appended it.
+    is_stored: bool,
+}
+
+/// A record with a key that somebody has yet to read.
+#[derive(Clone, Debug)]
+struct Keyed {
+    offset: i64,
+    record: RecordId,
+    key: Rc<str>,
+}
+
+/// What a client from outside writes to a partition. Its requests are seen, but not the records that wait inside it.
+#[derive(Clone, Debug, Default)]
+struct Writes {
+    /// How many batches have no answer.
+    open: u32,
+    /// Since when it has waited for an ack, and got none.
+    waits_since: Option<Micros>,
+    /// When its connection to the leader broke, until it sends again.
+    cut_off_at: Option<Micros>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Reader {
+    /// Since when it is there.
+    since: Micros,
+    /// It has left after it had read everything, and wants nothing more.
+    is_done: bool,
+    /// Where it reads on; `None` until its position is known.
+    next: Option<i64>,
+    /// The offset after the furthest that was ever read.
+    read_to: i64,
+    /// Since when there has been something to read, and nothing was read.
+    waits_since: Option<Micros>,
+    /// What its group has committed.
+    committed: i64,
+    /// Who read last, and when.
+    last: Option<(NodeId, Micros)>,
+    /// The member that got the partition last.
+    owner: Option<NodeId>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Partition {
+    /// The end of the leader's log. Records before it wait to be read, even if they are not committed yet.
+    end: i64,
+    leader_epoch: i32,
+    leader: Option<NodeId>,
+    readers: SortedMap<Client, Reader>,
+    /// The latest record that each producer got an ack for, by its number, and its offset.
+    latest: SortedMap<NodeId, (u32, i64)>,
+    keyed: VecDeque<Keyed>,
+    history: History,
+    tally: Tally,
+}
+
+impl Reader {
+    fn new(since: Micros) -> Reader {
+        Reader { since, ..Reader::default() }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Account {
+    since: Micros,
+    open: SortedMap<RecordId, Open>,
+    partitions: SortedMap<TopicPartition, Partition>,
+    clients: SortedMap<Client, Tally>,
+    /// The groups that a consumer is a member of, the latest last. Programs outside that share a client id can have several.
+    groups: SortedMap<NodeId, Vec<Rc<str>>>,
+    /// Programs outside, and what they write.
+    outside: BTreeSet<NodeId>,
+    writes: SortedMap<(NodeId, TopicPartition), Writes>,
+    /// How often each client got each error.
+    errors: SortedMap<(&'static str, NodeId), u64>,
+    /// Partitions for which the controller has no leader, and since when.
+    offline: SortedMap<TopicPartition, FactAt>,
+    leaders: Leaders,
+    /// The group that a member has just left on its own.
+    left: Option<Rc<str>>,
+    worst: Worst,
+    acks: Lane,
+    reads: Lane,
+    expired: Vec<i32>,
+    is_untold: bool,
+    /// Share groups, in which several members read a partition.
+    shared: Vec<Rc<str>>,
+    /// The latest record that each reader got of a key, by producer.
+    order: SortedMap<Client, BTreeMap<(i32, Rc<str>), u32>>,
+    holes: Holes,
+    /// What was lost after an ack, lost after a read, and stored again, before.
+    lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
+    read_before: Vec<(TopicPartition, OffsetAndEpoch)>,
+    stored_before: Vec<(TopicPartition, OffsetAndEpoch)>,
+}
+
+impl Account {
+    /// Begins at this instant, with everybody who writes or reads now.
+    pub fn begin(world: &World) -> Account {
+        let stored_before = world.ledger.stored_again().map(|(partition, position)| (partition.clone(), position)).collect();
+        let read_before = world.ledger.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
+        let outside = world.outside().map(|(node, _)| *node).collect();
+        let mut account = Account { since: world.now, lost_before: lost(world), read_before, stored_before, outside, ..Account::default() };
+        account.leaders = Leaders::begin(world);
+        for (partition, _) in offline(world) {
+            account.offline.insert(partition, FactAt { at: world.now, fact: world.fact_count });
+        }
+        for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
+            account.clients.insert(Client::Producer(*node), Tally::default());
+            for sent in world.ledger.sends(*node).filter(|sent| !sent.is_answered() && producer.client.has_sent(sent.record)) {
+                account.open.insert(sent.record, Open { partition: sent.partition.clone(), key: None, since: world.now, is_stored: false });
+            }
+        }
+        for (node, consumer) in world.consumers().filter(|(node, _)| world.is_up(**node)) {
+            let group = consumer.group.as_ref().filter(|_| matches!(consumer.subscription, Subscription::Topics(_)));
+            account.join(*node, group);
+            for (partition, position) in consumer.client.positions() {
+                account.reads_on(world, *node, partition, position.known());
+            }
+        }
+        for (node, client) in world.outside().filter(|(node, _)| world.is_up(**node)) {
+            for (partition, write) in &client.writes {
+                account.partition(world, partition);
+                account.clients.entry(Client::Producer(*node)).or_default();
+                let writes = Writes { open: write.open, waits_since: write.waits_since.map(|_| world.now), cut_off_at: None };
+                account.writes.insert((*node, partition.clone()), writes);
+            }
+            if !client.reads.is_empty() {
+                account.join(*node, client.group.as_ref());
+            }
+            for (partition, read) in &client.reads {
+                account.reads_on(world, *node, partition, read.next);
+            }
+        }
+        for (node, share) in world.share_consumers().filter(|(node, _)| world.is_up(**node)) {
+            account.join(*node, Some(&share.group));
+            account.shared.push(share.group.clone());
+        }
+        let groups: Vec<Rc<str>> = account.groups.values().flatten().cloned().collect();
+        for group in groups {
+            let coordinator = world.coordinator(&group).and_then(|id| world.brokers.get(&id));
+            let known = coordinator.and_then(|broker| broker.groups.describe(&group));
+            for (partition, committed) in known.into_iter().flat_map(|group| group.committed) {
+                let reader = account
+                    .partition(world, &partition)
+                    .readers
+                    .entry(Client::Group(group.clone()))
+                    .or_insert_with(|| Reader::new(world.now));
+                reader.committed = committed.offset;
+                reader.next = reader.next.max(Some(committed.offset));
+            }
+        }
+        for (_, partition) in account.partitions.iter_mut() {
+            for (_, reader) in partition.readers.iter_mut() {
+                reader.waits_since = reader.next.filter(|next| *next < partition.end).map(|_| world.now);
+            }
+        }
+        account
+    }
+
+    /// Begins with a consumer that reads a partition, unless its position is not known yet.
+    fn reads_on(&mut self, world: &World, node: NodeId, partition: &TopicPartition, next: Option<i64>) {
+        let Some(next) = next else { return };
+        for client in self.readers_of(node, partition, next) {
+            let reader = self.partition(world, partition).readers.entry(client).or_insert_with(|| Reader::new(world.now));
+            reader.next = reader.next.max(Some(next));
+            reader.read_to = reader.read_to.max(next);
+            (reader.last, reader.owner) = (Some((node, world.now)), Some(node));
+        }
+    }
+
+    fn join(&mut self, consumer: NodeId, group: Option<&Rc<str>>) {
+        self.clients.entry(Client::Consumer(consumer)).or_default();
+        if let Some(group) = group {
+            self.clients.entry(Client::Group(group.clone())).or_default();
+            let groups = self.groups.entry(consumer).or_default();
+            if !self.outside.contains(&consumer) {
+                groups.clear();
+            }
+            groups.retain(|known| known != group);
+            groups.push(group.clone());
+        }
+    }
+
+    /// A partition as it is when this account first meets it.
+    fn partition(&mut self, world: &World, partition: &TopicPartition) -> &mut Partition {
+        if !self.partitions.contains_key(partition) {
+            let registered = world.metadata().and_then(|image| image.partition(partition));
+            let log = registered.and_then(|of| world.brokers.get(&of.leader)?.log(partition));
+            let (end, leader_epoch) = (log.map_or(0, Log::end_offset), registered.map_or(0, |of| of.leader_epoch));
+            let leader = registered.map(|of| NodeId(of.leader));
+            self.partitions.insert(partition.clone(), Partition { end, leader_epoch, leader, ..Partition::default() });
+        }
+        self.partitions.entry(partition.clone()).or_default()
+    }
+
+    /// As whom a consumer reads from an offset: for itself and, if it is a member of one, for its group.
+    fn readers_of(&self, consumer: NodeId, partition: &TopicPartition, offset: i64) -> impl Iterator<Item = Client> + use<> {
+        let groups = self.groups.get(&consumer).map_or(&[][..], Vec::as_slice);
+        // Of several groups, it is the one that has this partition and goes on there.
+        let fits = |group: &&Rc<str>| {
+            let reader = self.partitions.get(partition).and_then(|of| of.readers.get(&Client::Group((*group).clone())));
+            let next = reader.filter(|reader| reader.owner == Some(consumer)).map(|reader| reader.next);
+            match next {
+                Some(Some(next)) if next == offset => 0,
+                Some(None) => 1,
+                Some(_) => 2,
+                None => 3,
+            }
+        };
+        let group = if let [only] = groups { Some(only) } else { groups.iter().rev().min_by_key(fits) };
+        [Some(Client::Consumer(consumer)), group.cloned().map(Client::Group)].into_iter().flatten()
+    }
+
+    fn saw(&mut self, client: NodeId, error: &'static str) {
+        *self.errors.entry((error, client)).or_default() += 1;
+    }
+
+    /// Takes in the latest facts of a world, which it has just handed out.
+    pub fn hear_latest(&mut self, world: &World, facts: &[Entry]) {
+        let first = world.fact_count - facts.len() as u64;
+        (first..).zip(facts).for_each(|(number, entry)| self.hear(number, entry));
+    }
+
+    /// Takes in the next fact of the run, with its number.
+    pub fn hear(&mut self, number: u64, entry: &Entry) {
+        let (at, node) = (entry.at, entry.node);
+        self.holes.hear(number, entry);
+        self.leaders.hear(entry);
+        match &entry.fact {
+            Fact::RecordSent { record, partition, key, .. } if !is_internal(&partition.topic) => {
+                self.clients.entry(Client::Producer(node)).or_default();
+                self.open.insert(*record, Open { partition: partition.clone(), key: key.clone(), since: at, is_stored: false });
+            }
+            Fact::RecordAcknowledged { record, partition, offset, sent_at } => {
+                self.open.remove(record);
+                match offset {
+                    Some(offset) => self.acknowledged(number, node, partition, (record.number, *offset), (*sent_at, at)),
+                    // With acks=0 there is no ack, so nobody waits for one.
+                    None => self.clients.entry(Client::Producer(node)).or_default().unasked += 1,
+                }
+            }
+            Fact::BatchSent { partition, .. } => {
+                self.clients.entry(Client::Producer(node)).or_default();
+                let writes = self.writes.entry((node, partition.clone())).or_default();
+                writes.open += 1;
+                let since = writes.cut_off_at.take().unwrap_or(at);
+                writes.waits_since.get_or_insert(since);
+            }
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, .. } => {
+                let count = (last_offset - base_offset + 1) as u64;
+                let writes = self.writes.entry((node, partition.clone())).or_default();
+                writes.open = writes.open.saturating_sub(1);
+                let since = std::mem::replace(&mut writes.waits_since, (writes.open > 0).then_some(at)).unwrap_or(at);
+                self.acks.beat(at);
+                self.answered(node, Some(partition), since, at, |tally| tally.acknowledged += count);
+            }
+            Fact::RequestFailed { request, partition, error } => {
+                if let Some(partition) = partition.as_ref().filter(|_| *request == Api::Produce) {
+                    let writes = self.writes.entry((node, partition.clone())).or_default();
+                    writes.open = writes.open.saturating_sub(1);
+                    let since = writes.waits_since.unwrap_or(at);
+                    // Clients send again what may still be stored, and wait for that.
+                    if writes.open == 0 && error.is_some_and(|error| !error.is_retriable()) {
+                        writes.waits_since = None;
+                    }
+                    self.answered(node, Some(partition), since, at, |_| {});
+                }
+                // The fact about the connection counts for all requests that were on it.
+                if let Some(error) = error.filter(|error| *error != ErrorCode::NetworkException) {
+                    self.saw(node, error.name());
+                }
+            }
+            Fact::ConnectionLost { to, .. } if self.outside.contains(&node) => {
+                self.saw(node, ErrorCode::NetworkException.name());
+                let Account { writes, partitions, .. } = self;
+                for ((_, partition), writes) in writes.iter_mut().filter(|((client, _), _)| *client == node) {
+                    if partitions.get(partition).is_some_and(|of| of.leader == Some(*to)) {
+                        writes.cut_off_at.get_or_insert(at);
+                    }
+                }
+            }
+            Fact::Connected => _ = self.outside.insert(node),
+            Fact::RecordFailed { record, partition, error, sent_at } => {
+                self.open.remove(record);
+                self.saw(node, error.name());
+                self.answered(node, partition.as_ref(), *sent_at, at, |tally| {
+                    tally.given_up += 1;
+                    Tally::add(&mut tally.errors, error.name(), 1);
+                });
+            }
+            Fact::BatchRetried { partition, records, error } => {
+                let retry = |tally: &mut Tally| Tally::add(&mut tally.retried, error.name(), *records as u64);
+                retry(self.clients.entry(Client::Producer(node)).or_default());
+                retry(&mut self.partitions.entry(partition.clone()).or_default().tally);
+                if !self.outside.contains(&node) {
+                    self.saw(node, error.name());
+                }
+            }
+            Fact::TransactionFailed { error, .. } => {
+                self.saw(node, error.name());
+                Tally::add(&mut self.clients.entry(Client::Producer(node)).or_default().errors, error.name(), 1);
+            }
+            Fact::ConsumerFailed { error } => {
+                self.saw(node, error.name());
+                Tally::add(&mut self.clients.entry(Client::Consumer(node)).or_default().errors, error.name(), 1);
+            }
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, .. } if !is_internal(&partition.topic) => {
+                let of = self.partitions.entry(partition.clone()).or_default();
+                let (offsets, stored) = ((*base_offset, *last_offset), FactAt { at, fact: number });
+                // A deposed leader goes on until it hears of that, and nobody will read what it appends.
+                if *leader_epoch < of.leader_epoch {
+                    of.history.append_in_vain(*leader_epoch, offsets, stored);
+                } else {
+                    of.history.append(*leader_epoch, offsets, stored);
+                    (of.end, of.leader) = (last_offset + 1, Some(node));
+                    self.appended(partition, *base_offset, records);
+                    self.look_for_more(at, partition);
+                }
+            }
+            Fact::BecameLeader { partition, leader_epoch, start_offset } if !is_internal(&partition.topic) => {
+                let of = self.partitions.entry(partition.clone()).or_default();
+                of.history.end_at(*start_offset, FactAt { at, fact: number });
+                of.leader = Some(node);
+                self.new_leader(partition, *leader_epoch, *start_offset);
+                self.look_for_more(at, partition);
+            }
+            Fact::LeaderElected { partition, to, .. } if !is_internal(&partition.topic) => match *to {
+                NO_LEADER => _ = self.offline.entry(partition.clone()).or_insert(FactAt { at, fact: number }),
+                _ => self.online(at, partition),
+            },
+            Fact::RecordsRead { partition, first_offset, last_offset, records } => {
+                self.read(number, entry, partition, (*first_offset, *last_offset), *records as u64);
+            }
+            Fact::OffsetsSkipped { partition, from, to } => self.go_to(at, node, partition, (*from, *to), false),
+            Fact::PositionReset { partition, offset } => self.go_to(at, node, partition, (*offset, *offset), true),
+            Fact::MemberLeft { group, expired, .. } => self.left = Some(group.clone()).filter(|_| !expired),
+            Fact::GroupEmpty { group } if self.left.take().is_some_and(|left| left == *group) => self.finished(group),
+            Fact::OffsetsCommitted { group, offsets } => {
+                for (partition, offset) in offsets {
+                    let client = Client::Group(group.clone());
+                    if let Some(reader) = self.partitions.get_mut(partition).and_then(|partition| partition.readers.get_mut(&client)) {
+                        reader.committed = reader.committed.max(*offset);
+                    }
+                }
+            }
+            Fact::RecordsShared { group, first_offset, last_offset, change: ShareChange::Acquired { deliveries }, .. } => {
+                if !self.shared.contains(group) {
+                    self.shared.push(group.clone());
+                }
+                if *deliveries > 1 {
+                    self.clients.entry(Client::Group(group.clone())).or_default().read_twice += (last_offset - first_offset + 1) as u64;
+                }
+            }
+            Fact::PartitionsAssigned { group, partitions, .. } => self.assigned(at, node, group, partitions),
+            Fact::PartitionsRevoked { partitions, .. } => self.release(at, node, |partition| partitions.contains(partition)),
+            Fact::PollOverdue { .. } => self.release(at, node, |_| true),
+            Fact::Killed | Fact::Stopped | Fact::Disconnected => {
+                self.release(at, node, |_| true);
+                self.open.retain(|record, _| record.producer != node.0);
+                self.writes.retain(|(client, _), _| *client != node);
+            }
+            Fact::BrokerFenced { broker, silent: Some(_) } | Fact::SessionEnded { broker, silent: Some(_) } => self.expired.push(*broker),
+            Fact::PowerLost | Fact::LinkCut { .. } => self.is_untold = true,
+            Fact::TopicDeleted { topic } => {
+                self.partitions.retain(|partition, _| partition.topic != *topic);
+                self.offline.retain(|partition, _| partition.topic != *topic);
+            }
+            _ => {}
+        }
+    }
+
+    /// A partition has a leader again.
+    fn online(&mut self, at: Micros, partition: &TopicPartition) {
+        if let Some(since) = self.offline.remove(partition) {
+            Case::keep_longest(&mut self.worst.offline, offline_case(partition, since, at));
+        }
+    }
+
+    /// The last member of a group has left on its own. If it had read everything, the group is done.
+    fn finished(&mut self, group: &Rc<str>) {
+        let client = Client::Group(group.clone());
+        for (_, of) in self.partitions.iter_mut() {
+            if let Some(reader) = of.readers.get_mut(&client) {
+                reader.is_done = reader.waits_since.is_none();
+            }
+        }
+    }
+
+    /// `latest` is the record's number and offset, `waited` from when until when its producer waited.
+    fn acknowledged(&mut self, fact: u64, node: NodeId, partition: &TopicPartition, latest: (u32, i64), waited: (Micros, Micros)) {
+        let known = self.partitions.entry(partition.clone()).or_default().latest.entry(node).or_insert(latest);
+        // The ack of a record that was sent again can come after those of later ones.
+        let is_later = latest.0 > known.0;
+        let is_misplaced = latest.0 != known.0 && is_later != (latest.1 > known.1);
+        if is_misplaced && self.worst.out_of_order.is_none() {
+            let (partition, offset) = (partition.clone(), latest.1);
+            self.worst.out_of_order = Some(Case { partition, offset, reader: None, from: waited.1, to: waited.1, fact: Some(fact) });
+        }
+        if is_later {
+            *known = latest;
+        }
+        self.acks.beat(waited.1);
+        self.answered(node, Some(partition), waited.0, waited.1, |tally| {
+            tally.acknowledged += 1;
+            tally.out_of_order += u64::from(is_misplaced);
+        });
+    }
+
+    /// A producer knows what became of a record.
+    fn answered(&mut self, node: NodeId, partition: Option<&TopicPartition>, sent_at: Micros, at: Micros, count: impl Fn(&mut Tally)) {
+        let from = sent_at.max(self.since);
+        self.acks.stands_still(Wait { partition: partition.cloned(), from, to: at });
+        let note = |tally: &mut Tally| {
+            longest(&mut tally.unanswered, partition, from, at);
+            count(tally);
+        };
+        note(self.clients.entry(Client::Producer(node)).or_default());
+        if let Some(partition) = partition {
+            note(&mut self.partitions.entry(partition.clone()).or_default().tally);
+        }
+    }
+
+    fn appended(&mut self, partition: &TopicPartition, base_offset: i64, records: &[RecordId]) {
+        let Some(of) = self.partitions.get_mut(partition).filter(|of| !of.readers.is_empty()) else { return };
+        for (offset, record) in (base_offset..).zip(records) {
+            let Some(open) = self.open.get_mut(record).filter(|open| !open.is_stored) else { continue };
+            if let Some(key) = open.key.clone().filter(|_| of.keyed.len() < MOST_STORED) {
+                // The same record once more is no disorder.
+                open.is_stored = true;
+                of.keyed.push_back(Keyed { offset, record: *record, key });
+            }
+        }
+    }
+
+    /// A new leader's log ends here: records of the last one that it lacks have to be sent again.
+    fn new_leader(&mut self, partition: &TopicPartition, leader_epoch: i32, end: i64) {
+        let of = self.partitions.entry(partition.clone()).or_default();
+        // A broker that was paused takes over although its epoch has ended.
+        if leader_epoch < of.leader_epoch {
+            return;
+        }
+        (of.end, of.leader_epoch) = (end, leader_epoch);
+        while let Some(last) = of.keyed.pop_back() {
+            if last.offset < end {
+                of.keyed.push_back(last);
+                break;
+            }
+            if let Some(open) = self.open.get_mut(&last.record) {
+                open.is_stored = false;
+            }
+        }
+    }
+
+    /// Whether each reader of a partition has something to read.
+    fn look_for_more(&mut self, at: Micros, partition: &TopicPartition) {
+        let Some(of) = self.partitions.get_mut(partition) else { return };
+        for (client, reader) in of.readers.iter_mut() {
+            let has_more = !reader.is_done && reader.next.is_some_and(|next| next < of.end);
+            match reader.waits_since {
+                None if has_more => reader.waits_since = Some(at),
+                Some(since) if !has_more => {
+                    reader.waits_since = None;
+                    note_unread(&mut self.clients, &mut self.reads, &self.groups, &mut of.tally, client, partition, (since, at));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn read(&mut self, fact: u64, entry: &Entry, partition: &TopicPartition, (first, last): (i64, i64), records: u64) {
+        let (at, node) = (entry.at, entry.node);
+        self.reads.beat(at);
+        let readers: Vec<Client> = self.readers_of(node, partition, first).collect();
+        let is_member = readers.len() > 1;
+        let of = self.partitions.entry(partition.clone()).or_default();
+        for client in readers {
+            let is_group = matches!(client, Client::Group(_));
+            let unread = of.history.at(first.max(of.readers.get(&client).map_or(first, |reader| reader.read_to)));
+            let reader = of.readers.entry(client.clone()).or_insert_with(|| Reader::new(at));
+            let (read_to, before) = (reader.read_to, reader.last);
+            if let Some(stored) = unread.filter(|_| is_group || !is_member) {
+                let from = stored.at.max(reader.since);
+                if at - from > self.worst.unread.as_ref().map_or(0, Case::lasts) {
+                    let (partition, offset, reader) = (partition.clone(), read_to.max(first), Some(client.clone()));
+                    self.worst.unread = Some(Case { partition, offset, reader, from, to: at, fact: Some(fact) });
+                }
+            }
+            reader.read_to = read_to.max(last + 1);
+            reader.next = reader.next.max(Some(last + 1));
+            reader.last = Some((node, at));
+            if let Some(since) = reader.waits_since.take() {
+                note_unread(&mut self.clients, &mut self.reads, &self.groups, &mut of.tally, &client, partition, (since, at));
+            }
+            let committed = reader.committed;
+            let is_owner = reader.owner == Some(node);
+            let tally = self.clients.entry(client.clone()).or_default();
+            tally.read += records;
+            if is_group || !is_member {
+                of.tally.read += records;
+            }
+            // After a commit it was somebody's wish: offsets were reset. In a share group its leader counts the deliveries.
+            let is_counted = matches!(&client, Client::Group(group) if !self.shared.contains(group));
+            if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
+                && committed <= first
+            {
+                let last = last.min(read_to - 1);
+                let count = records.min((last - first + 1) as u64);
+                let again = Again { partition: partition.clone(), first, last, before, before_at, by: node, at, is_owner, fact };
+                if last - first >= self.worst.read_twice.as_ref().map_or(0, |worst| worst.last - worst.first + 1) {
+                    self.worst.read_twice = Some(again.clone());
+                }
+                for client in [client.clone(), Client::Consumer(before), Client::Consumer(node)] {
+                    self.clients.entry(client).or_default().again = Some(again.clone());
+                }
+                for client in [client.clone(), Client::Consumer(node)] {
+                    self.clients.entry(client).or_default().read_twice += count;
+                }
+                of.tally.read_twice += count;
+            }
+            let unread = read_to.max(first);
+            let latest = self.order.entry(client.clone()).or_default();
+            let has_room = latest.len() < MOST_KEYS;
+            let mut late = 0;
+            for keyed in of.keyed.iter().filter(|keyed| (unread..=last).contains(&keyed.offset)) {
+                let key = (keyed.record.producer, keyed.key.clone());
+                match latest.get_mut(&key) {
+                    Some(known) if keyed.record.number < *known => {
+                        late += 1;
+                        let (partition, offset, reader) = (partition.clone(), keyed.offset, Some(client.clone()));
+                        self.worst.out_of_order.get_or_insert(Case { partition, offset, reader, from: at, to: at, fact: Some(fact) });
+                    }
+                    Some(known) => *known = keyed.record.number,
+                    None if has_room => _ = latest.insert(key, keyed.record.number),
+                    None => {}
+                }
+            }
+            self.clients.entry(client).or_default().out_of_order += late;
+        }
+        let read = of.readers.values().map(|reader| reader.next.unwrap_or(0)).min().unwrap_or(0);
+        of.keyed.retain(|keyed| keyed.offset >= read);
+        self.look_for_more(at, partition);
+    }
+
+    /// A consumer reads on at another offset: behind what it passes over, or where its position was `reset` to.
+    fn go_to(&mut self, at: Micros, node: NodeId, partition: &TopicPartition, (from, to): (i64, i64), reset: bool) {
+        let readers: Vec<Client> = self.readers_of(node, partition, from).collect();
+        let of = self.partitions.entry(partition.clone()).or_default();
+        for client in readers {
+            let reader = of.readers.entry(client).or_insert_with(|| Reader::new(at));
+            reader.next = if reset { Some(to) } else { reader.next.max(Some(to)) };
+        }
+        self.look_for_more(at, partition);
+    }
+
+    fn assigned(&mut self, at: Micros, node: NodeId, group: &Rc<str>, partitions: &[TopicPartition]) {
+        self.join(node, Some(group));
+        let is_shared = self.shared.contains(group);
+        for partition in partitions {
+            let group = Client::Group(group.clone());
+            let reader = self.partitions.entry(partition.clone()).or_default().readers.entry(group).or_insert_with(|| Reader::new(at));
+            if std::mem::take(&mut reader.is_done) {
+                reader.since = at;
+            }
+            let next = reader.next;
+            if let Some(former) = reader.owner.replace(node).filter(|former| *former != node && !is_shared) {
+                self.release(at, former, |other| other == partition);
+            }
+            let own = self
+                .partitions
+                .entry(partition.clone())
+                .or_default()
+                .readers
+                .entry(Client::Consumer(node))
+                .or_insert_with(|| Reader::new(at));
+            own.next = own.next.or(next);
+            self.look_for_more(at, partition);
+        }
+    }
+
+    /// A consumer no longer reads these partitions. Its group does.
+    fn release(&mut self, at: Micros, node: NodeId, which: impl Fn(&TopicPartition) -> bool) {
+        let client = Client::Consumer(node);
+        for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
+            if let Some(since) = of.readers.remove(&client).and_then(|reader| reader.waits_since) {
+                note_unread(&mut self.clients, &mut self.reads, &self.groups, &mut of.tally, &client, partition, (since, at));
+            }
+        }
+    }
+
+    /// How it went until now.
+    pub fn report(&self, world: &World) -> Report {
+        self.report_until(world, world.now)
+    }
+
+    /// How it went until an instant before which nothing more happens. Who still waits has waited until then.
+    pub fn report_until(&self, world: &World, now: Micros) -> Report {
+        let (mut clients, mut acks) = (self.clients.clone(), self.acks.clone());
+        let mut partitions: SortedMap<TopicPartition, Tally> =
+            self.partitions.iter().map(|(partition, of)| (partition.clone(), of.tally.clone())).collect();
+        for (record, open) in &self.open {
+            let client = Client::Producer(NodeId(record.producer));
+            for tally in [clients.entry(client).or_default(), partitions.entry(open.partition.clone()).or_default()] {
+                tally.open += 1;
+                longest(&mut tally.unanswered, Some(&open.partition), open.since, now);
+            }
+            acks.stands_still(Wait { partition: Some(open.partition.clone()), from: open.since, to: now });
+        }
+        for (node, producer) in world.producers().filter(|(node, _)| world.is_up(**node)) {
+            if let Some(since) = producer.client.waits_for_metadata_since() {
+                longest(&mut clients.entry(Client::Producer(*node)).or_default().unanswered, None, since.max(self.since), now);
+            }
+        }
+        for ((node, partition), writes) in self.writes.iter().filter(|(_, writes)| writes.open > 0) {
+            for tally in [clients.entry(Client::Producer(*node)).or_default(), partitions.entry(partition.clone()).or_default()] {
+                tally.open += u64::from(writes.open);
+                longest(&mut tally.unanswered, Some(partition), writes.waits_since.unwrap_or(now), now);
+            }
+            acks.stands_still(Wait { partition: Some(partition.clone()), from: writes.waits_since.unwrap_or(now), to: now });
+        }
+        let (mut worst, mut reads) = (self.worst.clone(), self.reads.clone());
+        for (partition, of) in &self.partitions {
+            for (client, reader) in &of.readers {
+                let Some(since) = reader.waits_since else { continue };
+                let tally = partitions.entry(partition.clone()).or_default();
+                note_unread(&mut clients, &mut reads, &self.groups, tally, client, partition, (since, now));
+                let offset = reader.next.unwrap_or(0);
+                if let Some(stored) = of.history.at(offset).filter(|_| is_independent(&self.groups, client)) {
+                    let (partition, from) = (partition.clone(), stored.at.max(reader.since));
+                    Case::keep_longest(
+                        &mut worst.unread,
+                        Case { partition, offset, reader: Some(client.clone()), from, to: now, fact: None },
+                    );
+                }
+            }
+        }
+        for (partition, since) in &self.offline {
+            Case::keep_longest(&mut worst.offline, offline_case(partition, *since, now));
+        }
+        for hole in self.holes.cases(world) {
+            partitions.entry(hole.partition.clone()).or_default().holes += 1;
+            Case::keep_first(&mut worst.hole, hole);
+        }
+        let mut count = |partition: &TopicPartition, position, add: fn(&mut Tally)| {
+            add(partitions.entry(partition.clone()).or_default());
+            if let Some(producer) = world.ledger.producer_of(partition, position) {
+                add(clients.entry(Client::Producer(producer)).or_default());
+            }
+        };
+        let is_new = |before: &[(TopicPartition, OffsetAndEpoch)], partition: &TopicPartition, position| {
+            !before.iter().any(|(other, at)| *at == position && other == partition)
+        };
+        for (partition, position) in lost(world).iter().filter(|(partition, at)| is_new(&self.lost_before, partition, *at)) {
+            count(partition, *position, |tally| tally.lost += 1);
+            let known = worst.lost.as_ref();
+            if known.is_none_or(|known| known.partition != *partition) {
+                Case::keep_first(&mut worst.lost, self.case(partition, position.offset, now, |history| history.lost(*position)));
+            }
+        }
+        for (partition, position) in world.ledger.lost_after_read().filter(|(partition, at)| is_new(&self.read_before, partition, *at)) {
+            count(partition, position, |tally| tally.lost_after_read += 1);
+            worst.lost_after_read.get_or_insert_with(|| self.case(partition, position.offset, now, |history| history.lost(position)));
+        }
+        for (partition, position) in world.ledger.stored_again().filter(|(partition, at)| is_new(&self.stored_before, partition, *at)) {
+            count(partition, position, |tally| tally.stored_twice += 1);
+            let stored = |history: &History| history.at(position.offset);
+            Case::keep_first(&mut worst.stored_twice, self.case(partition, position.offset, now, stored));
+        }
+        for (partition, position) in world.ledger.stored_late() {
+            count(partition, position, |tally| tally.out_of_order += 1);
+            let stored = |history: &History| history.at(position.offset);
+            Case::keep_first(&mut worst.out_of_order, self.case(partition, position.offset, now, stored));
+        }
+        let clients = clients.into_iter().map(|(client, tally)| {
+            let (name, is_member) = match &client {
+                Client::Group(group) => (group.clone(), false),
+                Client::Producer(node) => (world.name(*node), false),
+                Client::Consumer(node) => (world.name(*node), self.groups.contains_key(node)),
+            };
+            ClientReport { client, name, is_member, tally }
+        });
+        let seen = |((error, client), count): (&(&'static str, NodeId), &u64)| {
+            let library = world.outside_client(*client).and_then(|outside| outside.library.as_ref());
+            // No error code travels over a broken connection: each library has a name of its own for that.
+            let own = library.filter(|_| *error == ErrorCode::NetworkException.name()).and_then(Library::broken_connection);
+            Seen { error: own.unwrap_or(error), client: world.name(*client), count: *count }
+        };
+        let mut errors: Vec<Seen> = self.errors.iter().map(seen).collect();
+        errors.sort_by(|one, other| (one.error, &one.client).cmp(&(other.error, &other.client)));
+        Report {
+            since: self.since,
+            until: now,
+            clients: clients.collect(),
+            partitions: partitions.into_iter().collect(),
+            offline: offline(world).map(|(partition, _)| partition).collect(),
+            leaderless: self.leaders.longest(now),
+            expired: self.expired.clone(),
+            is_untold: self.is_untold,
+            worst,
+            errors,
+            acks,
+            reads,
+        }
+    }
+
+    /// The case of a record, from the moment that its partition's history knows.
+    fn case(&self, partition: &TopicPartition, offset: i64, now: Micros, when: impl Fn(&History) -> Option<FactAt>) -> Case {
+        let moment = self.partitions.get(partition).and_then(|of| when(&of.history));
+        let at = moment.map_or(now, |moment| moment.at);
+        Case { partition: partition.clone(), offset, reader: None, from: at, to: at, fact: moment.map(|moment| moment.fact) }
+    }
+
+    /// Whether a group, or a consumer without one, has something to read.
+    pub fn has_unread(&self) -> bool {
+        let mut readers = self.partitions.values().flat_map(|of| &of.readers);
+        readers.any(|(client, reader)| reader.waits_since.is_some() && is_independent(&self.groups, client))
+    }
+
+    /// Whether a partition has no leader.
+    pub fn has_offline(&self) -> bool {
+        !self.offline.is_empty()
+    }
+
+    /// Whether somebody has waited since before this instant, for an ack or with something to read.
+    pub fn has_waited_since(&self, at: Micros) -> bool {
+        self.open.values().any(|open| open.since < at)
+            || self.partitions.values().flat_map(|of| of.readers.values()).any(|reader| reader.waits_since.is_some_and(|since| since < at))
+    }
+}
+
+/// A time in which a partition had no leader.
+fn offline_case(partition: &TopicPartition, since: FactAt, to: Micros) -> Case {
+    Case { partition: partition.clone(), offset: -1, reader: None, from: since.at, to, fact: Some(since.fact) }
+}
+
+/// Whether a client reads for itself, and not for a group.
+fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &Client) -> bool {
+    !matches!(client, Client::Consumer(node) if groups.contains_key(node))
+}
+
+/// Partitions that have no leader, with their replicas.
+fn offline(world: &World) -> impl Iterator<Item = (TopicPartition, &[i32])> {
+    let topics = world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(topic, _)| !is_internal(topic));
+    topics.flat_map(|(topic, of)| {
+        let partitions = (0..).zip(&of.partitions).filter(|(_, registration)| registration.leader == NO_LEADER);
+        partitions.map(|(index, registration)| (TopicPartition::new(topic, index), registration.replicas.as_slice()))
+    })
+}
+
+/// Acknowledged records that the leader lacks or, without a leader, that no replica has.
+pub fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
+    let mut lost: Vec<_> = world.ledger.lost().map(|(partition, position)| (partition.clone(), position)).collect();
+    for (partition, replicas) in offline(world) {
+        let logs = replicas.iter().filter_map(|id| world.brokers.get(id)?.log(&partition));
+        let gone = world.ledger.missing_in(&partition, logs).into_iter().map(|position| (partition.clone(), position));
+        lost.extend(gone.filter(|record| !world.ledger.fate(&record.0, record.1).lost));
+    }
+    lost
+}
+
+/// Counts a time without a read, for its reader and, unless a group counts it too, for its partition.
+fn note_unread(
+    clients: &mut SortedMap<Client, Tally>,
+    reads: &mut Lane,
+    groups: &SortedMap<NodeId, Vec<Rc<str>>>,
+    of_partition: &mut Tally,
+    client: &Client,
+    partition: &TopicPartition,
+    (since, at): (Micros, Micros),
+) {
+    longest(&mut clients.entry(client.clone()).or_default().unread, Some(partition), since, at);
+    if is_independent(groups, client) {
+        longest(&mut of_partition.unread, Some(partition), since, at);
+        reads.stands_still(Wait { partition: Some(partition.clone()), from: since, to: at });
+    }
+}

@@ -1,0 +1,44 @@
+//! Whether the cluster has healed, for every part of the program that waits for that.
+
+use super::Cluster;
+use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::record::TopicPartition;
+use crate::sim::NodeId;
+
+impl Cluster {
+    /// The broker that leads a partition according to the controller's metadata, or `None` if the partition is offline or unknown. A leader that
+    /// has crashed is reported until the controller notices.
+    pub fn leader(&self, partition: &TopicPartition) -> Option<i32> {
+        Some(self.metadata()?.partition(partition)?.leader).filter(|leader| *leader != NO_LEADER)
+    }
+
+    /// Whether at most `tolerated` things are degraded, as [`Cluster::degradation`] counts them.
+    pub fn has_healed(&self, tolerated: usize) -> bool {
+        self.degradation() <= tolerated
+    }
+
+    /// Counts the nodes that are down, paused or fenced, the replicas that are out of sync, and the partitions without a leader.
+    /// Returns `usize::MAX` if there is no metadata.
+    pub fn degradation(&self) -> usize {
+        let Some(image) = self.metadata() else { return usize::MAX };
+        let brokers = self.member_brokers().filter(|id| !self.is_running(*id) || !image.is_active(*id)).count();
+        let partitions = image.topics.values().flat_map(|topic| &topic.partitions);
+        let replicas = partitions.map(|of| of.replicas.len().saturating_sub(of.isr.len()) + usize::from(of.leader == NO_LEADER));
+        brokers + self.unavailable_controllers() + replicas.sum::<usize>()
+    }
+
+    /// Counts the controllers that are down or paused.
+    pub(crate) fn unavailable_controllers(&self) -> usize {
+        self.controllers.keys().filter(|id| !self.is_running(**id)).count()
+    }
+
+    /// The ids of all brokers except those that were unregistered. ZooKeeper has no such state: it forgets every broker that is down.
+    pub(crate) fn member_brokers(&self) -> impl Iterator<Item = i32> {
+        let registered = self.metadata().filter(|_| self.zookeeper.is_none());
+        self.brokers.keys().copied().filter(move |id| registered.is_none_or(|image| image.brokers.contains_key(id)))
+    }
+
+    fn is_running(&self, id: i32) -> bool {
+        self.is_up(NodeId(id)) && !self.is_paused(NodeId(id))
+    }
+}

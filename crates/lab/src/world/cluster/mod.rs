@@ -1,0 +1,312 @@
+//! The cluster and its clients: nodes, the network between them and a queue of events. Commands go in, facts come out.
+//!
+//! It keeps no history and no answers. Whoever wants to know more than its present state observes it: see [`World`](super::World).
+
+pub mod apply;
+mod client;
+mod disk;
+mod fault;
+mod health;
+mod node;
+mod outside;
+mod settings;
+mod state;
+mod step;
+mod uneven;
+
+use super::command::{Configs, NewCluster, NodeName, Outside};
+use super::trace::{Cause, Entry};
+use crate::kafka::broker::Broker;
+use crate::kafka::clients::admin::Admin;
+use crate::kafka::config::{Config, Scope};
+use crate::kafka::controller::Controller;
+use crate::kafka::effect::{Effect, Incoming};
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::group::partition_for;
+use crate::kafka::log::Log;
+use crate::kafka::metadata::MetadataImage;
+use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::protocol::{Request, Response};
+use crate::kafka::record::TopicPartition;
+use crate::kafka::timer::Timer;
+use crate::kafka::zookeeper::ZooKeeper;
+use crate::sim::network::{Body, Delivery, Flight, Network, NetworkEvent};
+use crate::sim::queue::Queue;
+use crate::sim::rng::Rng;
+use crate::sim::{EPOCH, Micros, NodeId, Origin, SortedMap};
+pub use client::{ClientNode, ConsumerNode, ProducerNode, ShareNode, Stream};
+pub use fault::InHand;
+use node::Kind;
+pub use outside::{Answered, OutsideNode, Reply, Trouble, Write};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+/// The admin client's node.
+pub const ADMIN: NodeId = NodeId(-3);
+/// The number of the first client; the others follow in the order they are declared.
+pub const FIRST_CLIENT: i32 = 10_001;
+/// The number of the first controller.
+pub const FIRST_CONTROLLER: i32 = 3_001;
+
+#[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
+pub(super) enum Event {
+    Network(NetworkEvent),
+    Timer {
+        node: NodeId,
+        process: u64,
+        timer: Timer,
+        origin: Origin,
+    },
+    Rate {
+        node: NodeId,
+        number: u64,
+        origin: Origin,
+    },
+    /// A server that was started is there.
+    Start {
+        node: NodeId,
+        origin: Origin,
+    },
+    /// Means nothing to the cluster: whoever gives the commands wants to look again.
+    Alarm {
+        origin: Origin,
+    },
+}
+
+/// What reached a paused process, or what one has done that runs outside.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+enum Deferred {
+    Delivery(Origin, Delivery<Request, Response>),
+    Timer(Origin, Timer),
+    Network(NetworkEvent),
+    Outside(Origin, Outside),
+    /// A request that the process is to refuse.
+    Refusal(Origin, Incoming, ErrorCode),
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Process {
+    pub up: bool,
+    number: u64,
+    rng: Rng,
+    deferred: Vec<Deferred>,
+}
+
+/// A cluster with its clients at one instant.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Cluster {
+    /// Microseconds since 1970.
+    pub now: Micros,
+    /// How many events have been handled.
+    pub step: u64,
+    /// How many of them were handled before the clock came to `now`.
+    now_since: u64,
+    /// Seeds all randomness.
+    pub seed: u64,
+    /// The command that created the cluster.
+    pub created: Option<NewCluster>,
+    pub controllers: SortedMap<i32, Controller>,
+    pub zookeeper: Option<ZooKeeper>,
+    pub brokers: SortedMap<i32, Broker>,
+    pub clients: SortedMap<NodeId, ClientNode>,
+    pub network: Network<Request, Response>,
+    /// How many facts there have been.
+    pub fact_count: u64,
+    /// Those that nobody has been told of yet.
+    #[serde(skip)]
+    untold: Vec<Entry>,
+    pub(super) admin: Admin,
+    config: Config,
+    /// The configurations of nodes that were started with their own.
+    node_configs: SortedMap<NodeId, Config>,
+    processes: SortedMap<NodeId, Process>,
+    paused: BTreeSet<NodeId>,
+    names: SortedMap<Rc<str>, NodeId>,
+    /// The number of each producer's next record. It goes on if the producer is opened anew.
+    next_records: SortedMap<NodeId, u32>,
+    queue: Queue<Event>,
+    /// The open connections from outside, each with its client and its broker.
+    connections: SortedMap<u64, (NodeId, NodeId)>,
+    /// What programs outside are told by this step or command.
+    #[serde(skip)]
+    pub(super) replies: Vec<Reply>,
+    network_rng: Rng,
+    next_call: u64,
+    next_client: i32,
+    next_process: u64,
+    cause: Cause,
+    /// What the present act comes from.
+    origin: Origin,
+    #[serde(skip)]
+    buffer: Vec<Effect>,
+}
+
+impl Default for Cluster {
+    /// A cluster before the command that creates it.
+    fn default() -> Self {
+        Cluster {
+            now: EPOCH,
+            step: 0,
+            now_since: 0,
+            seed: 0,
+            created: None,
+            controllers: SortedMap::new(),
+            zookeeper: None,
+            brokers: SortedMap::new(),
+            clients: SortedMap::new(),
+            network: Network::default(),
+            fact_count: 0,
+            untold: Vec::new(),
+            admin: Admin::default(),
+            node_configs: SortedMap::new(),
+            config: Config::defaults(Scope::Broker),
+            processes: SortedMap::new(),
+            paused: BTreeSet::new(),
+            names: SortedMap::new(),
+            next_records: SortedMap::new(),
+            queue: Queue::default(),
+            connections: SortedMap::new(),
+            replies: Vec::new(),
+            network_rng: Rng::stream(0, "network"),
+            next_call: 0,
+            next_client: FIRST_CLIENT,
+            next_process: 0,
+            cause: Cause::Command,
+            origin: Origin::Command(0),
+            buffer: Vec::new(),
+        }
+    }
+}
+
+impl Cluster {
+    /// A topic's `min.insync.replicas`: its own, or else the brokers'.
+    pub fn min_insync_replicas(&self, topic: &Rc<str>) -> i32 {
+        let name = "min.insync.replicas";
+        let set = self.metadata().and_then(|image| image.topic_config(topic, name).or_else(|| image.broker_config(-1, name)));
+        let set = set.and_then(|value| value.parse().ok());
+        set.unwrap_or_else(|| self.brokers.values().next().map_or(1, |b| b.settings.min_insync_replicas))
+    }
+
+    /// Whether a topic is compacted.
+    pub fn is_compacted(&self, topic: &Rc<str>) -> bool {
+        let image = self.metadata();
+        let set =
+            image.and_then(|image| image.topic_config(topic, "cleanup.policy").or_else(|| image.broker_config(-1, "log.cleanup.policy")));
+        set.map_or_else(|| self.config.text("log.cleanup.policy"), |policy| &**policy).contains("compact")
+    }
+
+    pub(super) fn logs_mut(&mut self) -> impl Iterator<Item = &mut Log> {
+        self.brokers.iter_mut().flat_map(|(_, broker)| broker.logs_mut())
+    }
+
+    /// When the next event is due.
+    pub fn next_at(&self) -> Option<Micros> {
+        self.queue.next_at()
+    }
+
+    pub(super) fn change_chance(&mut self, number: u64) {
+        self.network_rng = Rng::stream(self.seed ^ number, "other network");
+    }
+
+    /// The node of a client.
+    pub fn client(&self, name: &str) -> Option<NodeId> {
+        self.names.get(name).copied()
+    }
+
+    /// A node's name: `broker-1`, `controller-3001`, `p1`, `admin`.
+    pub fn name(&self, node: NodeId) -> Rc<str> {
+        match Kind::of(node) {
+            Kind::Admin => "admin".into(),
+            Kind::ZooKeeper => "zk".into(),
+            Kind::Broker => format!("broker-{}", node.0).into(),
+            Kind::Controller => format!("controller-{}", node.0).into(),
+            Kind::Client => match self.names.iter().find(|(_, client)| **client == node) {
+                Some((name, _)) => name.clone(),
+                None => format!("client-{}", node.0).into(),
+            },
+        }
+    }
+
+    /// A node as commands name it.
+    pub fn node_name(&self, node: NodeId) -> NodeName {
+        match Kind::of(node) {
+            Kind::ZooKeeper => NodeName::Zk,
+            Kind::Broker | Kind::Controller => NodeName::Node(node.0),
+            Kind::Admin | Kind::Client => NodeName::Client(self.name(node)),
+        }
+    }
+
+    /// Every broker and controller, and every client that runs.
+    pub fn nodes(&self) -> Vec<NodeName> {
+        let servers = self.brokers.keys().chain(self.controllers.keys()).map(|id| NodeName::Node(*id));
+        let clients = self.names.iter().filter(|(_, node)| self.is_up(**node)).map(|(name, _)| NodeName::Client(name.clone()));
+        servers.chain(self.zookeeper.is_some().then_some(NodeName::Zk)).chain(clients).collect()
+    }
+
+    /// The active controller; if two believe they are, the one of the later epoch.
+    pub fn active_controller(&self) -> Option<&Controller> {
+        self.controllers.values().filter(|c| c.is_active).max_by_key(|c| c.quorum.epoch)
+    }
+
+    /// How long a broker may be silent before it is fenced (with ZooKeeper: before its session expires).
+    pub fn session_timeout(&self) -> Micros {
+        let zookeeper = self.brokers.values().find_map(|b| b.zk.as_ref()).map(|zk| zk.settings.session_timeout);
+        zookeeper.or_else(|| self.controllers.values().map(|c| c.settings.session_timeout).max()).unwrap_or(0)
+    }
+
+    /// When a broker's session ends unless it is heard from.
+    pub fn session_ends_at(&self, broker: i32) -> Option<Micros> {
+        if let Some(zookeeper) = &self.zookeeper {
+            return zookeeper.sessions.iter().find(|s| s.client == NodeId(broker)).map(|s| s.expires_at);
+        }
+        let c = self.active_controller()?;
+        Some(c.contacts.get(&broker)?.last_at + c.settings.session_timeout)
+    }
+
+    /// The cluster's metadata as committed, or as ZooKeeper has it: the truth about leaders and ISRs, even if no broker has read it yet.
+    pub fn metadata(&self) -> Option<&Rc<MetadataImage>> {
+        let committed = || self.controllers.values().map(Controller::committed).max_by_key(|image| image.end_offset);
+        self.zookeeper.as_ref().map(|zookeeper| &zookeeper.image).or_else(committed)
+    }
+
+    /// The messages in flight, with the request and, for a response, the response. Connection packets are left out.
+    pub fn messages(&self) -> impl Iterator<Item = (&Flight<Request, Response>, &Request, Option<&Response>)> {
+        self.network.flights().filter_map(|flight| match &flight.body {
+            Body::Request { request, .. } => Some((flight, &**request, None)),
+            Body::Response { request, response, .. } => Some((flight, &**request, Some(response))),
+            Body::Open | Body::Accept | Body::Refuse | Body::Close => None,
+        })
+    }
+
+    /// Whether a node's process runs. A paused process does.
+    pub fn is_up(&self, node: NodeId) -> bool {
+        self.processes.get(&node).is_some_and(|p| p.up)
+    }
+
+    /// What somebody set in a broker's `server.properties`: for the whole cluster, then for this broker.
+    pub fn properties(&self, broker: i32) -> Configs {
+        let cluster = self.created.iter().flat_map(|cluster| cluster.configs.iter().cloned());
+        let own = self.node_configs.get(&NodeId(broker)).into_iter().flat_map(|config| &config.set);
+        let own = own.filter(|(name, value)| self.config.set.get(*name) != Some(*value));
+        let rack = self.brokers.get(&broker).and_then(|broker| broker.rack.clone()).map(|rack| ("broker.rack".into(), rack));
+        cluster.chain(own.map(|(name, value)| (name.clone(), value.clone()))).chain(rack).collect()
+    }
+
+    pub fn is_paused(&self, node: NodeId) -> bool {
+        self.paused.contains(&node)
+    }
+
+    /// All partitions of a topic; none if it doesn't exist.
+    pub fn partitions(&self, topic: &Rc<str>) -> Vec<TopicPartition> {
+        let count = self.metadata().and_then(|m| m.topics.get(topic)).map_or(0, |t| t.partitions.len());
+        (0..count as i32).map(|p| TopicPartition::new(topic, p)).collect()
+    }
+
+    /// The broker that coordinates a group, according to the metadata log.
+    pub fn coordinator(&self, group: &str) -> Option<i32> {
+        let offsets = self.metadata()?.topics.get("__consumer_offsets")?;
+        let partition = partition_for(group, offsets.partitions.len() as u32);
+        offsets.partitions.get(partition as usize).map(|r| r.leader).filter(|leader| *leader != NO_LEADER)
+    }
+}

@@ -1,0 +1,268 @@
+//! Programs outside of the simulation, such as stock Kafka clients: their connections, their requests, and what they are told.
+
+mod node;
+
+use super::{ClientNode, Cluster, Deferred};
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::fact::Fact;
+use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
+use crate::kafka::protocol::transaction::{TransactionRequest, TransactionResponse};
+use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
+use crate::kafka::record::{BatchKind, RecordBatch, TopicPartition};
+use crate::sim::network::FOREVER;
+use crate::sim::{EPOCH, MILLISECOND, NodeId};
+use crate::world::command::{Command, Library, Outside};
+use crate::world::grammar::client_name;
+pub use node::{Answered, OutsideNode, Trouble, Write};
+use std::rc::Rc;
+
+/// How many programs are remembered after they have ended. Some give themselves a new name each time they start.
+const MOST_ENDED: usize = 1_000;
+
+/// What a program outside of the simulation is told.
+#[derive(Clone, Debug)]
+pub enum Reply {
+    /// The broker has answered a request.
+    Response { connection: u64, call: i32, response: Response },
+    /// The connection is closed, or nobody accepted it.
+    Closed { connection: u64 },
+}
+
+impl Cluster {
+    /// Takes in what a program outside has done. Nothing is refused: what comes too late has no effect.
+    pub(super) fn on_outside(&mut self, input: &Outside) {
+        let (Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection }) = *input;
+        let known = self.connections.get(&connection).copied();
+        let now = self.now;
+        match (input, known) {
+            (Outside::Connect { client, broker, library, .. }, None) => self.accept(connection, client, NodeId(*broker), library.as_ref()),
+            (Outside::Connect { .. }, Some(_)) | (_, None) => {}
+            // Whatever a paused process has sent, the cluster hears of it later.
+            (_, Some((client, _))) if self.paused.contains(&client) => self.defer(client, Deferred::Outside(self.origin, input.clone())),
+            (Outside::Request { call, request, .. }, Some((client, broker))) => {
+                let told = self.outside_mut(client).map(|node| node.asks(now, request)).unwrap_or_default();
+                told.into_iter().for_each(|fact| self.add_fact(client, fact));
+                // Real clients have timeouts of their own, and close the connection after one.
+                let timeout = Some(FOREVER).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));
+                self.network.call(now, &mut self.network_rng, client, broker, connection, *call as u64, request.clone(), timeout);
+            }
+            (Outside::Close { .. }, Some((client, broker))) => {
+                let unanswered: Vec<Rc<Request>> = self.network.unanswered(client, broker, connection).cloned().collect();
+                for request in unanswered {
+                    let told = self.outside_mut(client).map(|node| node.fails(&request, Trouble::GivenUp)).unwrap_or_default();
+                    told.into_iter().for_each(|fact| self.add_fact(client, fact));
+                }
+                self.network.disconnect(now, &mut self.network_rng, client, broker, connection);
+                self.connections.remove(&connection);
+                if self.connections.values().all(|(other, _)| *other != client) {
+                    self.add_fact(client, Fact::Disconnected);
+                    self.down(client);
+                }
+            }
+        }
+    }
+
+    /// Which clients have connections from outside, one for each connection.
+    pub fn connected(&self) -> impl Iterator<Item = NodeId> {
+        self.connections.values().map(|(client, _)| *client)
+    }
+
+    /// Whether a program outside is or was there.
+    pub fn has_been_connected(&self) -> bool {
+        self.clients.values().any(|client| matches!(client, ClientNode::Outside(_)))
+    }
+
+    /// The open connections of programs outside.
+    pub fn connections(&self) -> Vec<u64> {
+        self.connections.keys().copied().collect()
+    }
+
+    /// How far the clocks of programs outside are ahead of the cluster's.
+    pub fn ahead_ms(&self) -> i64 {
+        self.created.as_ref().and_then(|cluster| cluster.start_ms).map_or(0, |start_ms| start_ms - EPOCH / MILLISECOND)
+    }
+
+    /// The input with other batches; `None` if it sends none.
+    fn with_batches(&self, input: &Outside, change: impl Fn(&TopicPartition, &RecordBatch) -> RecordBatch) -> Option<Outside> {
+        let Outside::Request { connection, call, request } = input else { return None };
+        let Request::Produce { transactional_id, adds_partitions, acks, timeout, topic_ids, batches } = &**request else { return None };
+        let request = Request::Produce {
+            transactional_id: transactional_id.clone(),
+            adds_partitions: *adds_partitions,
+            acks: *acks,
+            timeout: *timeout,
+            topic_ids: topic_ids.clone(),
+            batches: batches.iter().map(|(partition, batch)| (partition.clone(), change(partition, batch))).collect(),
+        };
+        Some(Outside::Request { connection: *connection, call: *call, request: Rc::new(request) })
+    }
+
+    /// The input as a recording has it: without most records of stock clients.
+    pub fn recorded(&self, command: &Command) -> Command {
+        let Command::Outside(input) = command else { return command.clone() };
+        let recorded = self.with_batches(input, |partition, batch| batch.recorded(self.is_compacted(&partition.topic)));
+        Command::Outside(recorded.unwrap_or_else(|| input.clone()))
+    }
+
+    /// The input with a mark on records for compacted topics, which a recording keeps; `None` if it has none.
+    pub(super) fn with_kept_records(&self, input: &Outside) -> Option<Outside> {
+        let Outside::Request { request, .. } = input else { return None };
+        let Request::Produce { batches, .. } = &**request else { return None };
+        let is_kept = |partition: &TopicPartition| self.is_compacted(&partition.topic);
+        let any = batches.iter().any(|(partition, _)| is_kept(partition));
+        any.then(|| self.with_batches(input, |partition, batch| if is_kept(partition) { batch.kept() } else { batch.clone() }))?
+    }
+
+    fn accept(&mut self, connection: u64, client: &str, broker: NodeId, library: Option<&Library>) {
+        let name = self.name_for(client);
+        if self.client(&name).is_none() {
+            self.forget_ended();
+        }
+        let node = self.client_node(&name);
+        if !self.is_up(node) {
+            self.network.set_outside(node, true);
+            let outside = OutsideNode::new(name, self.now, self.outside_client(node));
+            self.clients.insert(node, ClientNode::Outside(outside));
+            self.start(node);
+        }
+        if let Some((outside, library)) = self.outside_mut(node).zip(library) {
+            outside.library = Some(library.clone());
+        }
+        if self.brokers.contains_key(&broker.0) && self.network.accept(node, broker, connection) {
+            if self.connections.values().all(|(other, _)| *other != node) {
+                self.add_fact(node, Fact::Connected);
+            }
+            self.connections.insert(connection, (node, broker));
+        } else {
+            self.replies.push(Reply::Closed { connection });
+        }
+    }
+
+    /// Forgets the oldest program that has ended if there are too many of them.
+    fn forget_ended(&mut self) {
+        let outside = self.clients.iter().filter(|(_, client)| matches!(client, ClientNode::Outside(_)));
+        let ended: Vec<NodeId> = outside.map(|(node, _)| *node).filter(|node| !self.is_up(*node)).collect();
+        if let [oldest, rest @ ..] = &ended[..]
+            && rest.len() >= MOST_ENDED
+        {
+            self.clients.remove(oldest);
+            self.processes.remove(oldest);
+            self.names.retain(|_, node| node != oldest);
+            self.network.set_outside(*oldest, false);
+        }
+    }
+
+    /// The name of a client from outside: its own, unless commands can't say that or a simulated client has it.
+    fn name_for(&self, client: &str) -> Rc<str> {
+        let is_free = |name: &String| match self.client(name) {
+            Some(node) => !self.is_up(node) || matches!(self.clients.get(&node), Some(ClientNode::Outside(_))),
+            None => true,
+        };
+        let name = client_name(client);
+        let others = (2..).map(|number| format!("{name}-{number}"));
+        std::iter::once(name.clone()).chain(others).find(is_free).unwrap_or(name).into()
+    }
+
+    /// Passes a broker's answer on to the program outside that has asked.
+    pub(super) fn answer_outside(&mut self, ends: (NodeId, NodeId), connection: u64, call: u64, request: &Request, response: Response) {
+        let (client, now) = (ends.0, self.now);
+        if let Some(fact) = self.outside_mut(client).and_then(|node| node.gets(now, request, &response)) {
+            self.add_fact(client, fact);
+        }
+        match &response {
+            Response::Produce(produced) => self.note_acks(ends, request, produced),
+            Response::Fetch(fetched) => self.note_reads(client, request, fetched),
+            _ => {}
+        }
+        for (partition, error) in errors(request, &response) {
+            self.add_fact(client, Fact::RequestFailed { request: request.api(), partition, error: Some(error) });
+        }
+        self.replies.push(Reply::Response { connection, call: call as i32, response });
+    }
+
+    /// States which batches a client has got the ack for.
+    fn note_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
+        let Request::Produce { transactional_id: transaction, acks, batches, .. } = request else { return };
+        for ProducedPartition { partition, error, base_offset, .. } in produced {
+            let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition).filter(|_| error.is_none()) else { continue };
+            let (partition, base_offset) = (partition.clone(), *base_offset);
+            let last_offset = base_offset + batch.last_offset - batch.base_offset;
+            let log = self.brokers.get(&broker.0).and_then(|broker| broker.log(&partition));
+            // It has none there if it was truncated while the response was on its way.
+            let Some(leader_epoch) = log.and_then(|log| log.epochs.epoch_for_offset(base_offset)) else { continue };
+            let (acks, transaction) = (*acks, transaction.clone());
+            self.add_fact(client, Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, acks, transaction });
+        }
+    }
+
+    /// States which records a client has received.
+    fn note_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
+        let Request::Fetch(fetch) = request else { return };
+        for got in fetched {
+            let Some(asked) = fetch.partitions.iter().find(|asked| asked.partition == got.partition) else { continue };
+            let data = || got.batches.iter().filter(|batch| matches!(batch.kind, BatchKind::Data | BatchKind::Transactional));
+            let Some((first, last)) = data().next().zip(data().next_back()) else { continue };
+            // The client skips what comes before its position.
+            let first_offset = first.base_offset.max(asked.fetch_offset);
+            let skipped = first.iter().take_while(|(offset, _)| *offset < first_offset).count();
+            let records = (data().map(|batch| batch.records.len()).sum::<usize>() - skipped) as i32;
+            let partition = got.partition.clone();
+            self.add_fact(client, Fact::RecordsRead { partition, first_offset, last_offset: last.last_offset, records });
+        }
+    }
+
+    /// Tells the program outside that had this connection that it is gone.
+    pub(super) fn connection_lost(&mut self, to: NodeId, connection: u64) {
+        if self.connections.get(&connection).is_some_and(|(client, _)| *client == to) {
+            self.connections.remove(&connection);
+            self.replies.push(Reply::Closed { connection });
+        }
+    }
+
+    /// Closes the connections of a process that is gone. The program behind it may still run, and is told.
+    pub(super) fn close_outside(&mut self, node: NodeId) {
+        let Cluster { connections, replies, .. } = self;
+        connections.retain(|connection, (client, _)| {
+            if *client == node {
+                replies.push(Reply::Closed { connection: *connection });
+            }
+            *client != node
+        });
+    }
+}
+
+/// The errors that a response tells of. Whoever only asks where something is asks again until there is an answer, so that is none.
+fn errors(request: &Request, response: &Response) -> Vec<(Option<TopicPartition>, ErrorCode)> {
+    let is_search = matches!(
+        request,
+        Request::Metadata { .. }
+            | Request::Group(GroupRequest::FindCoordinator { .. })
+            | Request::Transaction(TransactionRequest::FindCoordinator { .. })
+    );
+    let of = |partition: &TopicPartition, error: &ErrorCode| (!error.is_none()).then(|| (Some(partition.clone()), *error));
+    let error = match response {
+        _ if is_search => return Vec::new(),
+        Response::Produce(all) => return all.iter().filter_map(|got| of(&got.partition, &got.error)).collect(),
+        Response::Fetch(all) => return all.iter().filter_map(|got| of(&got.partition, &got.error)).collect(),
+        Response::ListOffsets(all) => return all.iter().filter_map(|got| of(&got.partition, &got.error)).collect(),
+        Response::Error(error) | Response::InitProducerId { error, .. } => *error,
+        Response::Refused(refused) => refused.error,
+        Response::Transaction(TransactionResponse::Producer { error, .. } | TransactionResponse::AddPartitions { error, .. }) => *error,
+        Response::Group(answer) => match &**answer {
+            // A new member gets its id with this one (KIP-394).
+            GroupResponse::JoinGroup { error: ErrorCode::MemberIdRequired, .. } => ErrorCode::None,
+            GroupResponse::JoinGroup { error, .. }
+            | GroupResponse::SyncGroup { error, .. }
+            | GroupResponse::Heartbeat { error }
+            | GroupResponse::ConsumerGroupHeartbeat { error, .. }
+            | GroupResponse::LeaveGroup { error, .. }
+            | GroupResponse::OffsetFetch { error, .. } => *error,
+            GroupResponse::OffsetCommit(all) => {
+                all.iter().map(|(_, error)| *error).find(|error| !error.is_none()).unwrap_or(ErrorCode::None)
+            }
+            _ => ErrorCode::None,
+        },
+        _ => ErrorCode::None,
+    };
+    if error.is_none() { Vec::new() } else { vec![(None, error)] }
+}

@@ -1,0 +1,326 @@
+//! What is known of a program outside: what it has asked for, and what it was told. Nobody knows what waits inside it.
+
+use crate::kafka::effect::{Effects, Reply};
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::fact::Fact;
+use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
+use crate::kafka::protocol::share::{ShareRequest, ShareResponse};
+use crate::kafka::protocol::subscription::{CONSUMER, decode_assignment};
+use crate::kafka::protocol::{FetchedPartition, ProducedPartition, Request, Response};
+use crate::kafka::record::{RecordBatch, Records, TopicPartition};
+use crate::sim::{Micros, SortedMap};
+use crate::world::command::Library;
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
+
+/// Of so many partitions it is known what a program does with them.
+const MOST_PARTITIONS: usize = 1_000;
+/// How many failed batches of a partition are recognised when they come again.
+const MOST_FAILED: usize = 16;
+
+/// A program outside of the simulation. It runs as long as it has connections.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct OutsideNode {
+    pub name: Rc<str>,
+    /// `None` if it doesn't say.
+    pub library: Option<Library>,
+    /// Since when it is there.
+    pub since: Micros,
+    /// When it last asked for something.
+    pub heard_at: Micros,
+    /// The partitions that it writes to.
+    pub writes: SortedMap<TopicPartition, Write>,
+    pub last_ack: Option<Micros>,
+    /// The partitions that it reads.
+    pub reads: SortedMap<TopicPartition, Read>,
+    /// The group that it reads for.
+    pub group: Option<Rc<str>>,
+    /// What each of its members of that group was assigned: several programs can have the same client id.
+    pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
+    /// Batches that failed, by their checksums: it may send them again.
+    failed: SortedMap<TopicPartition, Vec<(u32, Trouble)>>,
+}
+
+/// What became of the writes to a partition.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub struct Write {
+    pub acks: i16,
+    /// Since when it has waited for an ack and got none.
+    pub waits_since: Option<Micros>,
+    /// How many requests have no answer yet.
+    pub open: u32,
+    /// The latest answer.
+    pub answer: Option<Answered>,
+}
+
+/// How a request to write ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Answered {
+    /// With the ack for records up to this offset.
+    Acknowledged(i64),
+    Failed(Trouble),
+}
+
+/// Why a request came to nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Trouble {
+    Refused(ErrorCode),
+    /// The connection broke, and no error code travels over that.
+    Disconnected,
+    /// The program closed the connection itself before the answer came.
+    GivenUp,
+}
+
+impl Trouble {
+    /// The error by Kafka's own name.
+    pub fn error(self) -> ErrorCode {
+        match self {
+            Trouble::Refused(error) => error,
+            Trouble::Disconnected => ErrorCode::NetworkException,
+            Trouble::GivenUp => ErrorCode::RequestTimedOut,
+        }
+    }
+}
+
+/// Where a partition is read.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub struct Read {
+    /// The next offset that it asks for; `None` before it has asked.
+    pub next: Option<i64>,
+    /// What became of its last request, if that failed.
+    pub trouble: Option<Trouble>,
+}
+
+impl OutsideNode {
+    /// `before` had this name until it closed its last connection. That may be the same program, which now sends again what failed.
+    pub(super) fn new(name: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
+        OutsideNode {
+            name,
+            library: None,
+            since: now,
+            heard_at: now,
+            writes: SortedMap::new(),
+            last_ack: None,
+            reads: SortedMap::new(),
+            group: None,
+            members: SortedMap::new(),
+            failed: before.map(|before| before.failed.clone()).unwrap_or_default(),
+        }
+    }
+
+    /// Since when it has waited for acks and got none at all.
+    pub fn waits_since(&self) -> Option<Micros> {
+        let first = self.writes.values().filter_map(|write| write.waits_since).min()?;
+        Some(self.last_ack.map_or(first, |last| last.max(first)))
+    }
+
+    /// Takes in a request. Returns what can be told of it.
+    pub(super) fn asks(&mut self, now: Micros, request: &Request) -> Vec<Fact> {
+        self.heard_at = now;
+        match request {
+            Request::Produce { acks, batches, .. } => {
+                return batches.iter().flat_map(|(partition, batch)| self.writes_to(now, partition, *acks, batch)).collect();
+            }
+            Request::Fetch(fetch) => {
+                let mut told = Vec::new();
+                for asked in &fetch.partitions {
+                    let (partition, offset) = (&asked.partition, asked.fetch_offset);
+                    let Some(read) = self.read_mut(partition) else { continue };
+                    if read.next.is_none() {
+                        told.push(Fact::PositionReset { partition: partition.clone(), offset });
+                    }
+                    *read = Read { next: Some(offset), trouble: None };
+                }
+                return told;
+            }
+            Request::Group(GroupRequest::JoinGroup(join)) if *join.protocol_type == *CONSUMER => self.group = Some(join.group.clone()),
+            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) if heartbeat.epoch >= 0 => {
+                self.group = Some(heartbeat.group.clone());
+            }
+            Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
+            // Consumers that choose their partitions themselves commit as well, and so do tools that reset a group.
+            Request::Group(GroupRequest::OffsetCommit { group, .. }) if !self.reads.is_empty() => self.group = Some(group.clone()),
+            Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.leaves(&heartbeat.member_id),
+            Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.leaves(member_id),
+            Request::Group(GroupRequest::LeaveGroup { members, .. }) => members.iter().for_each(|member| self.leaves(&member.member_id)),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    /// Notes a batch that it sends. Returns what can be told of it, also that it comes again, if it does.
+    fn writes_to(&mut self, now: Micros, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
+        let records = batch.records.len() as i32;
+        let mut told = Vec::new();
+        if acks != 0 {
+            told.push(Fact::BatchSent { partition: partition.clone(), records });
+        }
+        if !self.writes.contains_key(partition) && self.writes.len() >= MOST_PARTITIONS {
+            return told;
+        }
+        let new = Write { acks, waits_since: None, open: 0, answer: None };
+        let write = self.writes.entry(partition.clone()).or_insert(new);
+        write.acks = acks;
+        if acks != 0 {
+            write.open += 1;
+            write.waits_since.get_or_insert(now);
+        }
+        if let Some(failed) = self.failed.get_mut(partition)
+            && let Some(again) = failed.iter().position(|(crc, _)| Some(*crc) == checksum(batch))
+        {
+            let (_, trouble) = failed.remove(again);
+            told.push(Fact::BatchRetried { partition: partition.clone(), records, error: trouble.error() });
+        }
+        told
+    }
+
+    /// Takes in an answer. Returns what it tells the program of its group.
+    pub(super) fn gets(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
+        match (request, response) {
+            (Request::Produce { batches, .. }, Response::Produce(produced)) => self.written(now, batches, produced),
+            (Request::Produce { .. }, Response::Error(error)) => _ = self.fails(request, Trouble::Refused(*error)),
+            (Request::Fetch(_), Response::Fetch(fetched)) => self.fetched(fetched),
+            (Request::Group(request), Response::Group(response)) => return self.hears_of_group(request, response),
+            (Request::Share(ShareRequest::Heartbeat { member_id, .. }), Response::Share(response)) => {
+                if let ShareResponse::Heartbeat { epoch: epoch @ 0.., assignment, .. } = &**response
+                    && self.members.get(member_id) != Some(assignment)
+                {
+                    return self.is_assigned(member_id, *epoch, assignment.clone());
+                }
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// A call on one of its connections has ended.
+    pub(in crate::world::cluster) fn on_reply(&mut self, reply: &Reply, out: &mut Effects) {
+        if reply.result.is_err() {
+            self.fails(&reply.request, Trouble::Disconnected).into_iter().for_each(|fact| out.fact(fact));
+        }
+    }
+
+    /// Notes that a request came to nothing. Returns which batches have no answer.
+    pub(super) fn fails(&mut self, request: &Request, trouble: Trouble) -> Vec<Fact> {
+        match request {
+            Request::Produce { batches, .. } => {
+                batches.iter().for_each(|(partition, batch)| self.write_fails(partition, batch, trouble));
+                let error = Some(trouble.error()).filter(|_| trouble != Trouble::GivenUp);
+                let told = |partition: &TopicPartition| Fact::RequestFailed {
+                    request: request.api(),
+                    partition: Some(partition.clone()),
+                    error,
+                };
+                return batches.iter().map(|(partition, _)| told(partition)).collect();
+            }
+            Request::Fetch(fetch) => {
+                for asked in &fetch.partitions {
+                    if let Some(read) = self.reads.get_mut(&asked.partition) {
+                        read.trouble = Some(trouble);
+                    }
+                }
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn written(&mut self, now: Micros, batches: &[(TopicPartition, RecordBatch)], produced: &[ProducedPartition]) {
+        for ProducedPartition { partition, error, base_offset, .. } in produced {
+            let Some((_, batch)) = batches.iter().find(|(of, _)| of == partition) else { continue };
+            if !error.is_none() {
+                self.write_fails(partition, batch, Trouble::Refused(*error));
+                continue;
+            }
+            self.last_ack = Some(now);
+            if let Some(write) = self.writes.get_mut(partition) {
+                write.open = write.open.saturating_sub(1);
+                write.waits_since = (write.open > 0).then_some(now);
+                write.answer = Some(Answered::Acknowledged(base_offset + batch.last_offset - batch.base_offset));
+            }
+        }
+    }
+
+    fn write_fails(&mut self, partition: &TopicPartition, batch: &RecordBatch, trouble: Trouble) {
+        let Some(write) = self.writes.get_mut(partition) else { return };
+        write.open = write.open.saturating_sub(1);
+        write.answer = Some(Answered::Failed(trouble));
+        // What can never be stored is not sent again.
+        if !trouble.error().is_retriable() {
+            write.waits_since = write.waits_since.filter(|_| write.open > 0);
+        } else if let Some(crc) = checksum(batch) {
+            let failed = self.failed.entry(partition.clone()).or_default();
+            failed.push((crc, trouble));
+            failed.drain(..failed.len().saturating_sub(MOST_FAILED));
+            if self.failed.len() > MOST_PARTITIONS {
+                self.failed.retain(|partition, _| self.writes.contains_key(partition));
+            }
+        }
+    }
+
+    fn fetched(&mut self, fetched: &[FetchedPartition]) {
+        for got in fetched {
+            let Some(read) = self.reads.get_mut(&got.partition) else { continue };
+            read.trouble = Some(got.error).filter(|error| !error.is_none()).map(Trouble::Refused);
+            if let Some(last) = got.batches.last() {
+                read.next = read.next.max(Some(last.next_offset()));
+            }
+        }
+    }
+
+    fn hears_of_group(&mut self, request: &GroupRequest, response: &GroupResponse) -> Option<Fact> {
+        match (request, response) {
+            (GroupRequest::SyncGroup { member_id, generation, .. }, GroupResponse::SyncGroup { error: ErrorCode::None, assignment }) => {
+                let (partitions, _) = decode_assignment(assignment, &[]).filter(|_| self.group.is_some())?;
+                return self.is_assigned(member_id, *generation, partitions);
+            }
+            (
+                GroupRequest::ConsumerGroupHeartbeat(heartbeat),
+                GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, assignment: Some(partitions), .. },
+            ) => return self.is_assigned(&heartbeat.member_id, *epoch, partitions.clone()),
+            // The group has dropped it. If it joins again, then as another member.
+            (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
+            | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {
+                self.leaves(member_id);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn is_assigned(&mut self, member_id: &Rc<str>, generation: i32, mut partitions: Vec<TopicPartition>) -> Option<Fact> {
+        let group = self.group.clone()?;
+        partitions.sort();
+        self.members.insert(member_id.clone(), partitions.clone());
+        self.forget_reads();
+        partitions.iter().for_each(|partition| _ = self.read_mut(partition));
+        Some(Fact::PartitionsAssigned { group, generation, partitions })
+    }
+
+    fn leaves(&mut self, member_id: &str) {
+        if self.members.remove(member_id).is_some() && !self.members.is_empty() {
+            self.forget_reads();
+        }
+    }
+
+    /// Forgets the partitions that no longer belong to any of its members.
+    fn forget_reads(&mut self) {
+        let OutsideNode { reads, members, .. } = self;
+        reads.retain(|partition, _| members.values().any(|assigned| assigned.binary_search(partition).is_ok()));
+    }
+
+    fn read_mut(&mut self, partition: &TopicPartition) -> Option<&mut Read> {
+        if !self.reads.contains_key(partition) {
+            if self.reads.len() >= MOST_PARTITIONS {
+                return None;
+            }
+            self.reads.insert(partition.clone(), Read::default());
+        }
+        self.reads.get_mut(partition)
+    }
+}
+
+/// Tells the batches of a stock client apart.
+fn checksum(batch: &RecordBatch) -> Option<u32> {
+    if let Records::Sent(sent) = &batch.records { Some(sent.crc()) } else { None }
+}

@@ -1,0 +1,599 @@
+//! All commands that a world accepts, each with its canonical line, which `grammar` parses back.
+
+use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, REQUEST, SWITCH};
+use super::print::{FaultText, Alone, Span, Text, configs, joined, one, option, word_of};
+use crate::kafka::config::{ConfigKey, Versions};
+use base64::Engine;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::fmt;
+use std::rc::Rc;
+
+pub use crate::kafka::broker::truncation::Truncation;
+pub use crate::kafka::clients::library::Library;
+pub use crate::kafka::config::Configs;
+pub use crate::kafka::fault::{Fault, Part};
+pub use crate::kafka::metadata::ConfigResource;
+pub use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
+use crate::kafka::protocol::Request;
+pub use crate::kafka::protocol::share::Acknowledgement;
+pub use crate::kafka::protocol::{ElectionType, Placement};
+pub use crate::kafka::record::TopicPartition;
+pub use crate::sim::Micros;
+
+/// A place in a run: where a command is given, or where the run ends.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct When {
+    /// The instant.
+    pub at: Micros,
+    /// How many of the steps at that very instant come before; `None` for all that are due.
+    pub steps: Option<u64>,
+}
+
+/// How a command names a node.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum NodeName {
+    /// A broker, or a controller (from 3001 on).
+    Node(i32),
+    Client(Rc<str>),
+    /// ZooKeeper, in profiles that have it.
+    Zk,
+}
+
+/// Which version of Kafka a cluster behaves like.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Profile {
+    #[default]
+    Kafka44,
+    Kafka41,
+    Kafka40,
+    Kafka39Kraft,
+    Kafka39Zk,
+    Kafka34Kraft,
+    Kafka23Zk,
+}
+
+impl Profile {
+    /// Whether the cluster has ZooKeeper and not a KRaft quorum.
+    pub fn is_zookeeper(self) -> bool {
+        matches!(self, Profile::Kafka39Zk | Profile::Kafka23Zk)
+    }
+
+    /// Whether a broker of this version knows a configuration.
+    pub fn knows(self, key: &ConfigKey) -> bool {
+        match key.versions {
+            Versions::All => true,
+            Versions::Before40 => !matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40),
+            Versions::Before42 => self != Profile::Kafka44,
+            Versions::Since42 => self == Profile::Kafka44,
+        }
+    }
+
+    /// Whether clusters of this version have eligible leader replicas by default (KIP-966).
+    pub fn has_elr(self) -> bool {
+        matches!(self, Profile::Kafka44 | Profile::Kafka41)
+    }
+
+    /// Whether brokers know the consumer protocol of KIP-848 (`group.version` 1).
+    pub fn has_consumer_protocol(self) -> bool {
+        matches!(self, Profile::Kafka44 | Profile::Kafka41 | Profile::Kafka40)
+    }
+
+    /// Whether the high watermark waits while the ISR is smaller than `min.insync.replicas` (since 3.7).
+    pub fn min_isr_gates_high_watermark(self) -> bool {
+        !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)
+    }
+
+    /// Whether a marker that comes too late is refused (since 4.2, KIP-1228).
+    pub fn refuses_late_markers(self) -> bool {
+        self == Profile::Kafka44
+    }
+
+    /// Whether a reassignment waits for the replicas that stay as well (up to 4.1, KAFKA-19975).
+    pub fn reassignment_awaits_all(self) -> bool {
+        self != Profile::Kafka44
+    }
+
+    /// Whether a shrinking ISR increases the leader epoch in KRaft (before metadata version 3.6).
+    pub fn bumps_leader_epoch_on_isr_shrink(self) -> bool {
+        self == Profile::Kafka34Kraft
+    }
+
+    /// Broker configurations with other defaults than today (KIP-537 changed them in 2.5).
+    pub fn defaults(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Profile::Kafka23Zk => &[("replica.lag.time.max.ms", "10000"), ("zookeeper.session.timeout.ms", "6000")],
+            _ => &[],
+        }
+    }
+}
+
+/// A fraction of 1, such as `1/10`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Fraction {
+    /// At most `of`.
+    pub part: u32,
+    /// Never 0.
+    pub of: u32,
+}
+
+/// `count` per `per`, such as `5/s`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Rate {
+    /// At least 1.
+    pub count: u32,
+    pub per: Micros,
+}
+
+/// The first command of every world.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct NewCluster {
+    pub brokers: i32,
+    /// As many ids as there are brokers; empty for 1 to `brokers`.
+    pub ids: Vec<i32>,
+    /// The number of controllers. Their ids begin at 3001. Ignored in ZooKeeper profiles.
+    pub controllers: i32,
+    /// The brokers' racks in order, repeated if there are more brokers. An empty name means no rack.
+    pub racks: Vec<Rc<str>>,
+    pub profile: Profile,
+    /// The seed of all random numbers.
+    pub seed: Option<u64>,
+    /// Whether to have eligible leader replicas; `None` for the profile's default.
+    pub elr: Option<bool>,
+    /// How followers truncate their logs.
+    pub truncate: Truncation,
+    /// When the run began for programs outside, in milliseconds since 1970. The cluster's own clock always begins at the same instant.
+    pub start_ms: Option<i64>,
+    /// How long a message takes between brokers or controllers.
+    pub latency: Option<Micros>,
+    /// Whether everything takes unevenly long, as on busy machines.
+    pub uneven: bool,
+    /// Broker configurations, in the order written.
+    pub configs: Configs,
+}
+
+impl NewCluster {
+    /// The ids of the brokers, in the order of their racks.
+    pub fn broker_ids(&self) -> Vec<i32> {
+        if self.ids.is_empty() { (1..=self.brokers).collect() } else { self.ids.clone() }
+    }
+
+    /// The rack of the broker at an index of [`NewCluster::broker_ids`].
+    pub fn rack(&self, at: usize) -> Option<Rc<str>> {
+        self.racks.get(at.checked_rem(self.racks.len())?).filter(|rack| !rack.is_empty()).cloned()
+    }
+}
+
+/// What a producer sends.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Send {
+    pub topic: Rc<str>,
+    /// `None` leaves the choice to the partitioner.
+    pub partition: Option<i32>,
+    pub key: Option<Rc<str>>,
+    /// `None` is a tombstone, or with a count an empty prefix.
+    pub value: Option<Rc<str>>,
+    /// Sends this many records, whose values are `value` followed by 0, 1, 2 and so on.
+    pub count: Option<u32>,
+}
+
+/// What a consumer reads.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Subscription {
+    /// `subscribe()`: topics, whose partitions are shared among the group.
+    Topics(Vec<Rc<str>>),
+    /// `assign()`: these partitions.
+    Partitions(Vec<TopicPartition>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Describe {
+    /// Leaders, replicas and ISRs of a topic's partitions.
+    Topic(Rc<str>),
+    /// The log of a partition on each of its replicas.
+    Log(TopicPartition),
+    /// A group's members and committed offsets.
+    Group(Rc<str>),
+    /// The state of each broker according to the controller.
+    Brokers,
+    /// Each node's view of the quorum, and how much of the metadata log it has. No tool of Kafka shows this.
+    Quorum,
+    /// The records that aren't both acknowledged and on every in-sync replica: all of them, or as many as a person reads. No tool of Kafka shows
+    /// this.
+    Records { all: bool },
+}
+
+/// What a run is to keep. It is judged in the end, over the whole run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Promise {
+    /// No acknowledged record is lost.
+    NothingLost,
+    /// No record is lost after a consumer has read it.
+    NothingReadLost,
+    /// No record is stored twice.
+    StoredOnce,
+    /// The records of a key are stored and read in the order in which they were sent, and none is missing in between.
+    KeyOrder,
+    /// Every record is read so soon after it was stored, by each group and each consumer without one.
+    ReadWithin(Micros),
+    /// Every partition that loses its leader has one again so soon.
+    OnlineWithin(Micros),
+    /// A group reads nothing again that it had not committed.
+    ReadOnce,
+    /// In the end, `describe` answers like this; `*` matches any text within a line.
+    Answer { what: Describe, answer: Vec<String> },
+}
+
+/// What a program outside of the simulation does, such as a stock Kafka client. Whoever passes it on numbers the connections.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Outside {
+    /// Opens a connection to a broker. Not every client names its library.
+    Connect { connection: u64, client: Rc<str>, broker: i32, library: Option<Library> },
+    /// Sends a request; `call` comes back with the response.
+    Request { connection: u64, call: i32, request: Rc<Request> },
+    /// Closes a connection. With its last one the client is gone.
+    Close { connection: u64 },
+}
+
+/// What `on` waits for: a request that reaches its server, or a fact.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Occurrence {
+    /// The name of the request's API, or of the fact.
+    pub name: Cow<'static, str>,
+    /// The topic, partition, group, transactional id or node that it is about.
+    pub about: Option<Rc<str>>,
+    /// Who sends the request, or states the fact.
+    pub from: Option<NodeName>,
+    /// Who gets the request.
+    pub to: Option<NodeName>,
+    /// Which of them, from 1.
+    pub nth: u32,
+}
+
+/// A request that a client has sent, and that isn't answered yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Call {
+    pub client: NodeName,
+    pub server: NodeName,
+    /// Which of them, from 1.
+    pub nth: u32,
+}
+
+type ListOf = fn(&mut PartitionRegistration) -> &mut Vec<i32>;
+
+/// The lists that make up a partition's state, by the names that `describe topic` gives them.
+pub(super) const PARTITION_LISTS: [(&str, ListOf); 6] = [
+    ("replicas", |p| &mut p.replicas),
+    ("isr", |p| &mut p.isr),
+    ("elr", |p| &mut p.elr),
+    ("lastKnownElr", |p| &mut p.last_known_elr),
+    ("adding", |p| &mut p.adding_replicas),
+    ("removing", |p| &mut p.removing_replicas),
+];
+
+impl Command {
+    /// Whether it changes the cluster at once, so that it can be given later by itself. The others answer, or wait for an outcome.
+    pub fn can_be_delayed(&self) -> bool {
+        use Command::{Await, Cluster, Describe, Outside, Produce, Promise, Read, Wait, WaitOn, World};
+        let is_now = matches!(
+            self,
+            Cluster(_)
+                | World(_)
+                | Await { .. }
+                | Describe(_)
+                | Outside(_)
+                | Produce { .. }
+                | Promise(_)
+                | Read { .. }
+                | Wait { .. }
+                | WaitOn(_)
+        );
+        !is_now
+    }
+}
+
+impl From<Command> for String {
+    fn from(command: Command) -> String {
+        command.to_string()
+    }
+}
+
+impl TryFrom<String> for Command {
+    type Error = &'static str;
+
+    fn try_from(line: String) -> Result<Command, &'static str> {
+        Command::parse(&line).map_err(|_| "a command")
+    }
+}
+
+/// A command. Configurations keep the order in which they were written.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub enum Command {
+    /// Creates the cluster.
+    Cluster(NewCluster),
+    /// Goes on with a world that was stored as this text: see [`World::store`](super::World::store).
+    World(Rc<str>),
+    /// Adds a broker.
+    Broker { broker: i32, rack: Option<Rc<str>> },
+    /// Removes a stopped broker from the cluster.
+    Unregister { broker: i32 },
+    /// Creates a topic. With -1 partitions or replicas, the brokers' defaults apply.
+    Topic { topic: Rc<str>, placement: Placement, configs: Configs },
+    /// Increases the number of partitions.
+    Partitions { topic: Rc<str>, count: i32 },
+    /// Changes the configuration of a topic, a group, a broker, or all brokers.
+    Config { resource: ConfigResource, configs: Configs },
+    /// Deletes a topic.
+    Delete { topic: Rc<str> },
+    /// DeleteRecords: removes everything before an offset.
+    DeleteRecords { partition: TopicPartition, offset: i64 },
+    /// Starts a producer.
+    Producer { producer: Rc<str>, configs: Configs },
+    /// Sends records, each after the outcome of the one before, and waits for all outcomes.
+    Produce { producer: Rc<str>, send: Send },
+    /// Sends records without waiting.
+    Send { producer: Rc<str>, send: Send },
+    /// Waits for the outcomes of all records sent so far.
+    Await { producer: Rc<str> },
+    /// Keeps sending at a steady rate; `send.count` is `None`.
+    Rate { producer: Rc<str>, rate: Rate, send: Send },
+    /// Stops sending at a steady rate.
+    RateOff { producer: Rc<str> },
+    /// Begins a transaction.
+    Begin { producer: Rc<str> },
+    /// Commits a producer's transaction, or a consumer's positions.
+    Commit { client: Rc<str> },
+    /// Aborts a transaction.
+    Abort { producer: Rc<str> },
+    /// Adds a consumer's positions to the producer's transaction, as a member of this epoch or of the present one.
+    Offsets { producer: Rc<str>, consumer: Rc<str>, epoch: Option<i32> },
+    /// Starts a consumer, which keeps polling. Its application works on each record for the time `process`.
+    Consumer { consumer: Rc<str>, subscription: Subscription, group: Option<Rc<str>>, process: Option<Micros>, configs: Configs },
+    /// Changes what a consumer subscribes to.
+    Subscribe { consumer: Rc<str>, topics: Vec<Rc<str>> },
+    /// Stops the application's calls of `poll()`, or lets them go on. The consumer's heartbeats don't depend on them.
+    Poll { consumer: Rc<str>, on: bool },
+    /// Starts a member of a share group, which keeps polling.
+    Share { consumer: Rc<str>, topics: Vec<Rc<str>>, group: Rc<str>, configs: Configs },
+    /// A share consumer's answer for records that it holds; `None` for all of them.
+    Acknowledge { consumer: Rc<str>, records: Option<Vec<(TopicPartition, i64)>>, answer: Acknowledgement },
+    /// Sets a group's committed offset from outside.
+    Reset { group: Rc<str>, partition: TopicPartition, offset: i64 },
+    /// Answers with the records that a consumer has received since the last `read`.
+    Read { consumer: Rc<str> },
+    /// Moves a consumer's position.
+    Seek { consumer: Rc<str>, partition: TopicPartition, offset: i64 },
+    /// Closes a client cleanly.
+    Close { client: Rc<str> },
+    /// Pauses a client's process.
+    Freeze { client: Rc<str> },
+    /// Resumes a client's process.
+    Thaw { client: Rc<str> },
+    /// Kills a process.
+    Kill { node: NodeName },
+    /// Shuts a node down cleanly.
+    Stop { node: NodeName },
+    /// Starts a process again on the same disk, with changed configurations if there are any.
+    Start { node: NodeName, configs: Configs },
+    /// Pauses a process.
+    Pause { node: NodeName },
+    /// Resumes a paused process.
+    Resume { node: NodeName },
+    /// Kills a node and loses everything not flushed. With `keep`, only these partitions lose records, except for their first ones.
+    PowerLoss { node: NodeName, keep: Option<Vec<(TopicPartition, i64)>> },
+    /// Kills a broker and empties its disk.
+    LoseDisk { node: NodeName },
+    /// Fails one log directory of a running broker.
+    LoseDir { node: NodeName, dir: Rc<str> },
+    /// Drops all packets from one node to another, and back unless `one_way`.
+    Cut { from: NodeName, to: NodeName, one_way: bool },
+    /// Heals the link between two nodes, or all links.
+    Heal { between: Option<(NodeName, NodeName)> },
+    /// Changes the link between two nodes in both directions.
+    Slow { from: NodeName, to: NodeName, latency: Micros, jitter: Micros, loss: Option<Fraction> },
+    /// Makes a follower give up a partition (`AbstractFetcherThread.markPartitionFailed`) until its leader changes or the broker restarts.
+    Fail { broker: i32, partition: TopicPartition },
+    /// Slows a disk down.
+    Disk { node: NodeName, latency: Micros },
+    /// ElectLeaders.
+    Elect { election: ElectionType, partition: TopicPartition },
+    /// AlterPartitionReassignments; `None` cancels.
+    Reassign { partition: TopicPartition, replicas: Option<Vec<i32>> },
+    /// Gives another command after a delay, whatever happens until then.
+    After { delay: Micros, command: Rc<Command> },
+    /// Gives another command whenever this occurs, so many times or always (`None`).
+    On { occurrence: Occurrence, times: Option<u32>, command: Rc<Command> },
+    /// Takes back every `On` that waits for this, or for anything.
+    Off(Option<Occurrence>),
+    /// Delays, loses or refuses the request that `On` has waited for, or a message in hand.
+    Fault { fault: Fault, call: Option<Call> },
+    /// Lets time pass.
+    Wait { duration: Micros },
+    /// Lets time pass until this occurs, or until every `On` is done that doesn't go on for ever.
+    WaitOn(Option<Occurrence>),
+    /// Answers with the state of something.
+    Describe(Describe),
+    /// Says what the run is to keep. It changes nothing.
+    Promise(Promise),
+    /// Takes in what a program outside of the simulation does.
+    Outside(Outside),
+}
+
+impl fmt::Display for Promise {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Promise::NothingLost => f.write_str("promise nothing-lost"),
+            Promise::NothingReadLost => f.write_str("promise nothing-read-lost"),
+            Promise::StoredOnce => f.write_str("promise stored-once"),
+            Promise::KeyOrder => f.write_str("promise key-order"),
+            Promise::ReadWithin(span) => write!(f, "promise read-within {}", Span(*span)),
+            Promise::OnlineWithin(span) => write!(f, "promise online-within {}", Span(*span)),
+            Promise::ReadOnce => f.write_str("promise read-once"),
+            Promise::Answer { what, answer } => write!(f, "promise {what} answer={}", Text(&answer.join("\n"))),
+        }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Command::Cluster(cluster) => cluster.fmt(f),
+            Command::World(stored) => write!(f, "world {}", Alone(stored)),
+            Command::Broker { broker, rack } => {
+                write!(f, "broker {broker}")?;
+                option(f, "rack", &rack.as_deref().map(Text))
+            }
+            Command::Unregister { broker } => write!(f, "unregister {broker}"),
+            Command::Topic { topic, placement, configs: set } => {
+                write!(f, "topic {}", Alone(topic))?;
+                match placement {
+                    Placement::Automatic { partitions, replication_factor } => {
+                        option(f, "partitions", &Some(partitions).filter(|n| **n != -1))?;
+                        option(f, "replication", &Some(replication_factor).filter(|n| **n != -1))?;
+                    }
+                    Placement::Manual(lists) => {
+                        let lists: Vec<String> = lists.iter().map(|replicas| joined(replicas, ",")).collect();
+                        write!(f, " replicas={}", joined(&lists, "/"))?;
+                    }
+                    Placement::Existing(partitions) => {
+                        let leaders = partitions.iter().map(|p| if p.leader == NO_LEADER { "none".into() } else { p.leader.to_string() });
+                        write!(f, " leader={}", joined(&leaders.collect::<Vec<String>>(), "/"))?;
+                        let mut partitions = partitions.clone();
+                        for (name, ids) in PARTITION_LISTS {
+                            let lists: Vec<String> = partitions.iter_mut().map(|p| joined(ids(p), ",")).collect();
+                            if name == "isr" || lists.iter().any(|list| !list.is_empty()) {
+                                write!(f, " {name}={}", joined(&lists, "/"))?;
+                            }
+                        }
+                    }
+                }
+                configs(f, set)
+            }
+            Command::Partitions { topic, count } => write!(f, "partitions {} {count}", Alone(topic)),
+            Command::Config { resource, configs: set } => {
+                f.write_str("config")?;
+                match resource {
+                    ConfigResource::Topic(topic) => write!(f, " {}", Alone(topic))?,
+                    ConfigResource::Group(group) => write!(f, " group={}", Text(group))?,
+                    ConfigResource::Broker(Some(id)) => write!(f, " broker={id}")?,
+                    ConfigResource::Broker(None) => {}
+                }
+                configs(f, set)
+            }
+            Command::Delete { topic } => write!(f, "delete {}", Alone(topic)),
+            Command::DeleteRecords { partition, offset } => write!(f, "delete-records {} {offset}", one(partition)),
+            Command::Producer { producer, configs: set } => {
+                write!(f, "producer {}", Alone(producer))?;
+                configs(f, set)
+            }
+            Command::Produce { producer, send } => write!(f, "produce {producer} {}{send}", Alone(&send.topic)),
+            Command::Send { producer, send } => write!(f, "send {producer} {}{send}", Alone(&send.topic)),
+            Command::Await { producer } => write!(f, "await {producer}"),
+            Command::Rate { producer, rate, send } => write!(f, "rate {producer} {} {rate}{send}", Alone(&send.topic)),
+            Command::RateOff { producer } => write!(f, "rate {producer} off"),
+            Command::Begin { producer } => write!(f, "begin {producer}"),
+            Command::Commit { client } => write!(f, "commit {client}"),
+            Command::Abort { producer } => write!(f, "abort {producer}"),
+            Command::Offsets { producer, consumer, epoch } => {
+                write!(f, "offsets {producer} {consumer}")?;
+                option(f, "epoch", epoch)
+            }
+            Command::Consumer { consumer, subscription, group, process, configs: set } => {
+                write!(f, "consumer {}", Alone(consumer))?;
+                match subscription {
+                    Subscription::Topics(topics) => write!(f, " topics={}", Text(&joined(topics, ",")))?,
+                    Subscription::Partitions(partitions) => write!(f, " assign={}", Text(&joined(partitions, ",")))?,
+                }
+                option(f, "group", &group.as_deref().map(Text))?;
+                option(f, "process", &process.map(Span))?;
+                configs(f, set)
+            }
+            Command::Subscribe { consumer, topics } => write!(f, "subscribe {consumer} topics={}", Text(&joined(topics, ","))),
+            Command::Poll { consumer, on } => write!(f, "poll {consumer} {}", word_of(SWITCH, on)),
+            Command::Share { consumer, topics, group, configs: set } => {
+                write!(f, "share {} topics={} group={}", Alone(consumer), Text(&joined(topics, ",")), Text(group))?;
+                configs(f, set)
+            }
+            Command::Acknowledge { consumer, records, answer } => {
+                let records = records.as_ref().map(|records| records.iter().map(|(p, offset)| format!("{p}@{offset}")).collect::<Vec<_>>());
+                let records = records.map_or("all".to_owned(), |records| joined(&records, ","));
+                write!(f, "acknowledge {consumer} {} {}", Alone(&records), word_of(ACKNOWLEDGEMENTS, answer))
+            }
+            Command::Reset { group, partition, offset } => {
+                write!(f, "reset {} {}", Alone(group), Alone(&format!("{partition}@{offset}")))
+            }
+            Command::Read { consumer } => write!(f, "read {consumer}"),
+            Command::Seek { consumer, partition, offset } => write!(f, "seek {consumer} {} {offset}", one(partition)),
+            Command::Close { client } => write!(f, "close {client}"),
+            Command::Freeze { client } => write!(f, "freeze {client}"),
+            Command::Thaw { client } => write!(f, "thaw {client}"),
+            Command::Kill { node } => write!(f, "kill {node}"),
+            Command::Stop { node } => write!(f, "stop {node}"),
+            Command::Start { node, configs: set } => {
+                write!(f, "start {node}")?;
+                configs(f, set)
+            }
+            Command::Pause { node } => write!(f, "pause {node}"),
+            Command::Resume { node } => write!(f, "resume {node}"),
+            Command::PowerLoss { node, keep } => {
+                write!(f, "power-loss {node}")?;
+                let keep = keep.as_ref().map(|keep| {
+                    let items: Vec<String> = keep.iter().map(|(partition, records)| format!("{partition}:{records}")).collect();
+                    joined(&items, ",")
+                });
+                option(f, "keep", &keep.as_deref().map(Text))
+            }
+            Command::LoseDisk { node } => write!(f, "lose-disk {node}"),
+            Command::LoseDir { node, dir } => write!(f, "lose-dir {node} {}", Alone(dir)),
+            Command::Cut { from, to, one_way } => write!(f, "cut {from} {}{to}", if *one_way { "-> " } else { "" }),
+            Command::Heal { between: None } => f.write_str("heal"),
+            Command::Heal { between: Some((one, other)) } => write!(f, "heal {one} {other}"),
+            Command::Slow { from, to, latency, jitter, loss } => {
+                write!(f, "slow {from} {to} latency={}", Span(*latency))?;
+                option(f, "jitter", &Some(Span(*jitter)).filter(|jitter| jitter.0 != 0))?;
+                option(f, "loss", loss)
+            }
+            Command::Fail { broker, partition } => write!(f, "fail {broker} {}", one(partition)),
+            Command::Disk { node, latency } => write!(f, "disk {node} latency={}", Span(*latency)),
+            Command::Elect { election, partition } => write!(f, "elect {} {}", word_of(ELECTIONS, election), one(partition)),
+            Command::Reassign { partition, replicas: None } => write!(f, "reassign cancel {}", one(partition)),
+            Command::Reassign { partition, replicas: Some(replicas) } => {
+                write!(f, "reassign {} {}", one(partition), Alone(&joined(replicas, ",")))
+            }
+            Command::After { delay, command } => write!(f, "after {} {command}", Span(*delay)),
+            Command::On { occurrence, times, command } => {
+                write!(f, "on {occurrence}")?;
+                match times {
+                    Some(1) => {}
+                    Some(times) => write!(f, " times={times}")?,
+                    None => write!(f, " times={ALWAYS}")?,
+                }
+                write!(f, " {command}")
+            }
+            Command::Off(None) => f.write_str("on off"),
+            Command::Off(Some(occurrence)) => write!(f, "on {occurrence} off"),
+            Command::Fault { fault, call } => {
+                FaultText(*fault).fmt(f)?;
+                let Some(Call { client, server, nth }) = call else { return Ok(()) };
+                write!(f, " {client} {server}")?;
+                option(f, "nth", &Some(nth).filter(|nth| **nth > 1))
+            }
+            Command::Wait { duration } => write!(f, "wait {}", Span(*duration)),
+            Command::WaitOn(None) => f.write_str("wait on"),
+            Command::WaitOn(Some(occurrence)) => write!(f, "wait on {occurrence}"),
+            Command::Describe(what) => what.fmt(f),
+            Command::Promise(promise) => promise.fmt(f),
+            Command::Outside(Outside::Connect { connection, client, broker, library }) => {
+                write!(f, "outside {connection} connect {} {broker}", Alone(client))?;
+                library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Alone(&library.name), Alone(&library.version)))
+            }
+            Command::Outside(Outside::Request { connection, call, request }) => {
+                // Only requests of brokers and controllers can't be written, and nobody outside sends those.
+                let bytes = postcard::to_allocvec(&**request).map_err(|_| fmt::Error)?;
+                write!(f, "outside {connection} request {call} {} {}", request.api().name(), REQUEST.encode(bytes))
+            }
+            Command::Outside(Outside::Close { connection }) => write!(f, "outside {connection} close"),
+        }
+    }
+}

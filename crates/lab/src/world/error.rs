@@ -1,0 +1,164 @@
+//! The errors of commands and scenarios, with their English messages. The page has its own texts for them, also in Korean.
+
+use super::apply::{Refusal, Requirement};
+use super::grammar::{Expected, ParseError};
+use super::store::Unreadable;
+use std::error::Error;
+use std::fmt;
+
+/// Why a line of a scenario was not carried out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LineError {
+    /// The line cannot be parsed.
+    Unreadable(ParseError),
+    /// The command is not possible in the present state of the cluster.
+    Refused(Refusal),
+    /// The command had not finished when the step limit was reached.
+    NoAnswer {
+        /// The step limit.
+        steps: u64,
+    },
+}
+
+/// Where and why a scenario stopped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScenarioError {
+    /// The line number, from 1.
+    pub line: usize,
+    /// What is wrong with that line.
+    pub cause: LineError,
+}
+
+impl LineError {
+    /// Adds the line number, counted from 1.
+    pub fn at(self, line: usize) -> ScenarioError {
+        ScenarioError { line, cause: self }
+    }
+}
+
+impl Error for ScenarioError {}
+impl Error for LineError {}
+impl Error for ParseError {}
+impl Error for Refusal {}
+
+impl fmt::Display for ScenarioError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.cause)
+    }
+}
+
+impl fmt::Display for LineError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LineError::Unreadable(error) => error.fmt(f),
+            LineError::Refused(refusal) => refusal.fmt(f),
+            LineError::NoAnswer { steps: 1 } => f.write_str("It did not finish within 1 simulation step."),
+            LineError::NoAnswer { steps } => write!(f, "It did not finish within {steps} simulation steps."),
+        }
+    }
+}
+
+/// Prints text that the user typed or can type, in quotes.
+struct Code<'a>(&'a str);
+
+impl fmt::Display for Code<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "\"{}\"", self.0.escape_debug())
+    }
+}
+
+fn suggest(f: &mut fmt::Formatter<'_>, nearest: Option<&str>) -> fmt::Result {
+    nearest.map_or(Ok(()), |nearest| write!(f, " Did you mean \"{nearest}\"?"))
+}
+
+impl fmt::Display for ParseError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let found = if self.found.is_empty() { "the end of the line".to_owned() } else { Code(&self.found).to_string() };
+        write!(f, "column {}: Found {found}, expected {}.", self.column, self.expected)?;
+        suggest(f, self.nearest.as_deref())
+    }
+}
+
+impl fmt::Display for Expected {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list = |words: &[&str]| Code(&words.join(", ")).to_string();
+        let text = match self {
+            Expected::Command => "a command",
+            Expected::Delayed => r#"a command that can be scheduled, such as "start broker-1""#,
+            Expected::Occurrence => r#"a request such as "Produce", or an event such as "LeaderElected""#,
+            Expected::Once => "a name not used yet",
+            Expected::Topic => "a topic name",
+            Expected::Group => "a group name",
+            Expected::Directory => "the name of a log directory",
+            Expected::Request => "a request as a server recorded it",
+            Expected::World => "a stored cluster",
+            Expected::OfThisRun => "a command of this run, written exactly as it is there",
+            Expected::Change => r#"a setting of this run, such as "acks=all", or "without" and one of its commands"#,
+            Expected::Partition => r#"a partition, such as "orders-0""#,
+            Expected::Record => r#"a partition and an offset, such as "orders-0@3""#,
+            Expected::Kept => r#"a partition and how many records it keeps, such as "orders-0:3""#,
+            Expected::Broker => "a broker id from 0 to 3000",
+            Expected::Brokers => r#"broker ids, such as "1,2,3""#,
+            Expected::Node => r#"a node or client, such as "broker-1""#,
+            Expected::Client => r#"a client name, such as "p1""#,
+            Expected::Duration => r#"a duration with its unit, such as "250ms""#,
+            Expected::Rate => r#"a rate, such as "5/s""#,
+            Expected::Fraction => r#"a fraction up to 1, such as "1/10""#,
+            Expected::Instant => r#"a time, such as "@9.5" or "@9.427123+2""#,
+            Expected::StringEnd => "a complete JSON string",
+            Expected::End => "the end of the line",
+            Expected::Then(options) => &format!(r#"an option ({}), or the command to run then, such as "kill broker-1""#, list(options)),
+            Expected::OneOf(words) => &format!("one of {}", list(words)),
+            Expected::Option(options) => &format!("an option ({})", list(options)),
+            Expected::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.noun()),
+            Expected::Configuration(options, scope) => &format!(r#"an option ({}) or a {} configuration, as "name=value""#, list(options), scope.noun()),
+            Expected::Given(option) => &format!("the option {}", Code(option)),
+            Expected::Without(option) => &format!("an option that goes with {}", Code(option)),
+            Expected::Ids(count) => &format!("{count} different broker ids from 0 to 3000"),
+            Expected::ForEach(count) => {
+                let plural = if *count == 1 { "" } else { "s" };
+                &format!(r#"replica ids for each of {count} partition{plural}, separated by "/", and leaders that are in sync"#)
+            }
+            Expected::Number(low, high) => &format!("a whole number from {low} to {high}"),
+            Expected::Since(when) => &format!(r#"a time no earlier than "{when}""#),
+        };
+        f.write_str(text)
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Refusal::ClusterFirst => f.write_str(r#""cluster" must be the first command, and can be used only once."#),
+            Refusal::Unknown { found, nearest } => {
+                write!(f, "There is no node or client {}.", Code(found))?;
+                suggest(f, nearest.as_deref())
+            }
+            Refusal::Taken { found } => write!(f, "The name {} is already in use.", Code(found)),
+            Refusal::Unexpected { found, expected } => write_unmet(f, &Code(found), expected),
+            Refusal::Config(error) => error.fmt(f),
+            Refusal::World(Unreadable::Damaged) => f.write_str("The stored cluster is damaged: its text has changed since it was saved."),
+            Refusal::World(Unreadable::Version) => f.write_str("This cluster was stored by another version of this program. Open it with that version."),
+        }
+    }
+}
+
+fn write_unmet(f: &mut fmt::Formatter<'_>, found: &Code, requirement: &Requirement) -> fmt::Result {
+    match requirement {
+        Requirement::Running => write!(f, "{found} is not running."),
+        Requirement::Stopped => write!(f, "{found} is already running."),
+        Requirement::Unpaused => write!(f, "{found} is paused."),
+        Requirement::Paused => write!(f, "{found} is not paused."),
+        Requirement::Producer => write!(f, "{found} is not a running producer."),
+        Requirement::Consumer => write!(f, "{found} is not a consumer."),
+        Requirement::Broker => write!(f, "{found} is not a broker."),
+        Requirement::BrokerId => write!(f, "{found} is not a broker id: ids go from 0 to 3000."),
+        Requirement::Disk => write!(f, "{found} has no disk: it is neither a broker nor a controller."),
+        Requirement::TwoNodes => write!(f, "A link needs two nodes, not {found} twice."),
+        Requirement::Replica(node) => write!(f, "{node} has no replica of {found}."),
+        Requirement::Follower(node) => write!(f, "{node} is not a follower of {found}."),
+        Requirement::Request(server) => write!(f, "No request from {found} is on its way to {server}."),
+        Requirement::Response(server) => write!(f, "{found} is not waiting for a response from {server}."),
+        Requirement::Directory(online) => write!(f, "{found} is not one of the log directories in use ({}).", Code(&online.join(","))),
+    }
+}

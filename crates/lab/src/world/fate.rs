@@ -1,0 +1,631 @@
+//! Knows what became of every record: whether it is acknowledged, committed, read, stored twice or lost.
+//!
+//! Everything that says whether a record is safe asks here, so that no two parts of the page disagree. Only offsets are kept, not records.
+
+mod resent;
+
+use crate::kafka::protocol::Api;
+use super::Cluster;
+use super::trace::Entry;
+use crate::kafka::errors::Exception;
+use crate::kafka::fact::Fact;
+use crate::kafka::log::Log;
+use crate::kafka::record::{RecordBatch, RecordId, TopicPartition};
+use crate::sim::{NodeId, SortedMap};
+use resent::{Found, Resent};
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+/// How many answered sends each producer keeps.
+const KEPT_SENDS: usize = 32;
+
+/// Identifies a record in a partition, because records at the same offset differ in their leader epoch (KIP-101).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct OffsetAndEpoch {
+    pub epoch: i32,
+    pub offset: i64,
+}
+
+/// What a producer knows about a record it sent.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Answer {
+    /// On the way to the leader; `retried` after a failed attempt.
+    Sent {
+        retried: bool,
+    },
+    /// Appended by the leader, which hasn't answered yet.
+    Appended(OffsetAndEpoch),
+    Acknowledged(Option<OffsetAndEpoch>),
+    /// Sent with acks=0: the producer asked for no answer, and learns nothing.
+    Unasked,
+    /// The producer gave up, although a leader may have appended the record.
+    Failed {
+        error: Exception,
+    },
+}
+
+/// A record sent by a producer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Sent {
+    pub record: RecordId,
+    pub partition: TopicPartition,
+    /// Where a leader last appended it, whatever the producer knows of that.
+    pub appended: Option<OffsetAndEpoch>,
+    pub answer: Answer,
+}
+
+impl Sent {
+    /// Whether the producer knows what became of it.
+    pub fn is_answered(&self) -> bool {
+        matches!(self.answer, Answer::Acknowledged(_) | Answer::Unasked | Answer::Failed { .. })
+    }
+}
+
+/// What happened to a record in a log. Several can hold at once.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Fate {
+    pub acknowledged: bool,
+    /// Its producer gave it up, although a leader had appended it.
+    pub failed: bool,
+    /// The high watermark has passed it: every replica in the ISR had it.
+    pub committed: bool,
+    pub read: bool,
+    /// It was appended twice, because its producer sent it again and the leader couldn't tell.
+    pub duplicated: bool,
+    /// Its transaction was aborted, so it doesn't matter whether it is lost.
+    pub aborted: bool,
+    /// Missing in the latest leader's log.
+    pub lost: bool,
+}
+
+/// The one thing to say first of a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// Committed, and the latest leader has it.
+    Safe,
+    /// Appended, but not committed yet.
+    Pending,
+    LostAfterAck,
+    /// A consumer has read it, and now the latest leader lacks it. It was never acknowledged.
+    Vanished,
+    /// Never acknowledged, and not in the latest leader's log.
+    Lost,
+    /// Its producer gave it up, but the leader has it.
+    Failed,
+    /// Its transaction was aborted.
+    Aborted,
+}
+
+impl Fate {
+    pub fn verdict(self) -> Verdict {
+        match self {
+            Fate { aborted: true, .. } => Verdict::Aborted,
+            Fate { lost: true, acknowledged: true, .. } => Verdict::LostAfterAck,
+            Fate { lost: true, read: true, .. } => Verdict::Vanished,
+            Fate { lost: true, .. } => Verdict::Lost,
+            Fate { failed: true, .. } => Verdict::Failed,
+            Fate { committed: true, .. } => Verdict::Safe,
+            _ => Verdict::Pending,
+        }
+    }
+}
+
+/// What an election did to acknowledged records.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Failover {
+    pub leader_epoch: i32,
+    /// The epoch for which the controller had chosen the leader by then.
+    elected_in: i32,
+    /// How many the new leader's log lacks that weren't lost before.
+    pub lost: usize,
+    /// The first of them.
+    pub first_lost: Option<OffsetAndEpoch>,
+    /// The latest acknowledged record that the new leader's log had.
+    pub kept: Option<OffsetAndEpoch>,
+    /// A record was acknowledged before any follower had it (acks=1), but was copied just in time.
+    pub lucky: bool,
+}
+
+impl Failover {
+    fn lose(&mut self, records: &RecordSet) {
+        self.lost += records.len() as usize;
+        let first = records.0.iter().map(OffsetRange::first);
+        self.first_lost = self.first_lost.into_iter().chain(first).min_by_key(|position| position.offset);
+    }
+}
+
+/// A set of records, stored as ranges of offsets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct RecordSet(Vec<OffsetRange>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct OffsetRange {
+    epoch: i32,
+    from: i64,
+    to: i64,
+}
+
+impl OffsetRange {
+    fn one(OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> OffsetRange {
+        OffsetRange { epoch, from: offset, to: offset + 1 }
+    }
+
+    fn first(&self) -> OffsetAndEpoch {
+        OffsetAndEpoch { epoch: self.epoch, offset: self.from }
+    }
+
+    fn last(&self) -> OffsetAndEpoch {
+        OffsetAndEpoch { epoch: self.epoch, offset: self.to - 1 }
+    }
+}
+
+impl RecordSet {
+    fn add_one(&mut self, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) {
+        self.add(epoch, offset, offset + 1);
+    }
+
+    /// The ranges that share records with another, by their indexes.
+    fn touching(&self, other: OffsetRange) -> std::ops::Range<usize> {
+        let first = self.0.partition_point(|s| (s.epoch, s.to) <= (other.epoch, other.from));
+        first..first + self.0[first..].iter().take_while(|s| s.epoch == other.epoch && s.from < other.to).count()
+    }
+
+    fn remove(&mut self, gone: OffsetRange) {
+        let touched = self.touching(gone);
+        let left = |s: &OffsetRange| [OffsetRange { to: s.to.min(gone.from), ..*s }, OffsetRange { from: s.from.max(gone.to), ..*s }];
+        let left: Vec<OffsetRange> = self.0[touched.clone()].iter().flat_map(left).filter(|rest| rest.from < rest.to).collect();
+        self.0.splice(touched, left);
+    }
+
+    fn without(mut self, others: &RecordSet) -> RecordSet {
+        others.0.iter().for_each(|range| self.remove(*range));
+        self
+    }
+
+    /// The records that are in both.
+    fn and(&self, others: &RecordSet) -> RecordSet {
+        self.clone().without(&self.clone().without(others))
+    }
+
+    /// Adds whatever a log has at these offsets.
+    fn add_from(&mut self, log: &Log, from: i64, to: i64) {
+        for entry in log.epochs.entries() {
+            let (first, end) = offsets_of(log, entry.epoch);
+            let (from, to) = (from.max(first), to.min(end));
+            if from < to {
+                self.add(entry.epoch, from, to);
+            }
+        }
+    }
+
+    fn add(&mut self, epoch: i32, from: i64, to: i64) {
+        // Most records follow those before them.
+        if let Some(last) = self.0.last_mut().filter(|last| last.epoch == epoch && (last.from..=last.to).contains(&from)) {
+            last.to = last.to.max(to);
+            return;
+        }
+        let mut new = OffsetRange { epoch, from, to };
+        let first = self.0.partition_point(|s| (s.epoch, s.to) < (epoch, from));
+        let touched = self.0[first..].iter().take_while(|s| s.epoch == epoch && s.from <= to).count();
+        for old in self.0.drain(first..first + touched) {
+            new.from = new.from.min(old.from);
+            new.to = new.to.max(old.to);
+        }
+        self.0.insert(first, new);
+    }
+
+    fn has(&self, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> bool {
+        let at = self.0.partition_point(|s| (s.epoch, s.to) <= (epoch, offset));
+        self.0.get(at).is_some_and(|s| s.epoch == epoch && s.from <= offset)
+    }
+
+    fn len(&self) -> u64 {
+        self.0.iter().map(|s| (s.to - s.from) as u64).sum()
+    }
+
+    fn iter(&self) -> impl Iterator<Item = OffsetAndEpoch> {
+        self.0.iter().flat_map(|s| (s.from..s.to).map(|offset| OffsetAndEpoch { epoch: s.epoch, offset }))
+    }
+
+    /// The records that a log lacks.
+    fn missing_in(&self, log: &Log) -> RecordSet {
+        let mut missing = RecordSet::default();
+        for OffsetRange { epoch, from, to } in &self.0 {
+            // Records before the log's start were deleted by retention, not lost.
+            let from = (*from).max(log.start_offset());
+            let (had_from, had_to) = offsets_of(log, *epoch);
+            for (a, b) in [(from, (*to).min(had_from)), (from.max(had_to), *to)] {
+                if a < b {
+                    missing.add(*epoch, a, b);
+                }
+            }
+        }
+        missing
+    }
+}
+
+/// The offsets of a leader epoch in a log; an empty range if it has none.
+fn offsets_of(log: &Log, epoch: i32) -> (i64, i64) {
+    let entries = log.epochs.entries();
+    let end = log.end_offset();
+    match entries.iter().position(|entry| entry.epoch == epoch) {
+        Some(at) => (entries[at].start_offset, entries.get(at + 1).map_or(end, |next| next.start_offset)),
+        None => (i64::MAX, i64::MAX),
+    }
+}
+
+fn has(log: &Log, position: OffsetAndEpoch) -> bool {
+    let (from, to) = offsets_of(log, position.epoch);
+    position.offset < log.start_offset() || (from..to).contains(&position.offset)
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Records {
+    appended: RecordSet,
+    acknowledged: RecordSet,
+    failed: RecordSet,
+    committed: RecordSet,
+    read: RecordSet,
+    duplicated: RecordSet,
+    /// Of those, the ones that were appended when another was there already.
+    again: RecordSet,
+    /// Those that came behind later ones of their client, because it sent them again.
+    late: RecordSet,
+    resent: Resent,
+    aborted: RecordSet,
+    /// Which producer each record is from.
+    producers: SortedMap<i32, RecordSet>,
+    /// Appended records that the latest leader lacks.
+    lost: RecordSet,
+    /// The latest record acknowledged before it was committed.
+    early: Option<OffsetAndEpoch>,
+    failover: Failover,
+}
+
+#[allow(clippy::unwrap_or_default)] // `or_default` would make new ones each time, and nearly always drop them at once
+fn records_of<'a>(partitions: &'a mut SortedMap<TopicPartition, Records>, partition: &TopicPartition) -> &'a mut Records {
+    partitions.entry(partition.clone()).or_insert_with(Records::default)
+}
+
+/// A producer's latest transaction, until it commits.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct OpenTransaction {
+    aborted: bool,
+    acknowledged: Vec<(TopicPartition, OffsetRange)>,
+}
+
+/// Follows all facts to know what happened to every record.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct RecordLedger {
+    /// By their producers and transactional ids.
+    transactions: SortedMap<(NodeId, Rc<str>), OpenTransaction>,
+    partitions: SortedMap<TopicPartition, Records>,
+    sends: SortedMap<i32, VecDeque<Sent>>,
+}
+
+impl RecordLedger {
+    /// Takes in a fact, before the next node of the cluster acts.
+    pub(super) fn hear(&mut self, cluster: &Cluster, entry: &Entry) {
+        let node = entry.node;
+        let log = |partition: &TopicPartition| cluster.brokers.get(&node.0)?.log(partition);
+        match &entry.fact {
+            Fact::RecordSent { record, partition, .. } => {
+                let sends = self.sends.entry(record.producer).or_default();
+                while sends.len() >= KEPT_SENDS && sends.front().is_some_and(Sent::is_answered) {
+                    sends.pop_front();
+                }
+                // A record that had to wait for its topic's metadata gets its partition after later ones.
+                let at = sends.partition_point(|sent| sent.record.number < record.number);
+                let answer = Answer::Sent { retried: false };
+                sends.insert(at, Sent { record: *record, partition: partition.clone(), appended: None, answer });
+            }
+            Fact::BatchRetried { partition, .. } => {
+                for sent in self.sends.get_mut(&node.0).into_iter().flatten().filter(|sent| sent.partition == *partition) {
+                    if !sent.is_answered() {
+                        sent.answer = Answer::Sent { retried: true };
+                    }
+                }
+                if cluster.outside_client(node).is_some() {
+                    records_of(&mut self.partitions, partition).resent.returns(node);
+                }
+            }
+            Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, client } => {
+                let of = records_of(&mut self.partitions, partition);
+                of.append(*leader_epoch, *base_offset, last_offset + 1);
+                if let Some(producer) = client.map(|client| client.0).or_else(|| Some(records.first()?.producer)) {
+                    of.producers.entry(producer).or_default().add(*leader_epoch, *base_offset, last_offset + 1);
+                }
+                let log = log(partition);
+                if let Some((client, log)) = client.zip(log)
+                    && let Some(batch) = log.batches(*base_offset, base_offset + 1).next()
+                {
+                    records_of(&mut self.partitions, partition).compare(client, batch, log);
+                }
+                for (offset, record) in (*base_offset..).zip(records.iter()) {
+                    let position = OffsetAndEpoch { epoch: *leader_epoch, offset };
+                    let Some(sent) = self.sent_mut(*record) else { continue };
+                    let before = sent.appended.filter(|before| log.is_some_and(|log| has(log, *before)));
+                    let has_failed = matches!(sent.answer, Answer::Failed { .. });
+                    // A request that a cut held back can be appended after a later attempt was answered, or by a leader that was deposed.
+                    let is_late = sent.appended.is_some_and(|known| sent.is_answered() || known.epoch > position.epoch);
+                    if !is_late {
+                        sent.appended = Some(position);
+                    }
+                    if !is_late && !sent.is_answered() {
+                        sent.answer = Answer::Appended(position);
+                    }
+                    if before.is_none() && !has_failed {
+                        continue;
+                    }
+                    let of = records_of(&mut self.partitions, partition);
+                    if has_failed {
+                        of.failed.add_one(position);
+                    }
+                    if let Some(before) = before {
+                        of.duplicated.add_one(before);
+                        of.duplicated.add_one(position);
+                        of.again.add_one(position);
+                    }
+                }
+            }
+            Fact::HighWatermarkAdvanced { partition, from, to } => {
+                if let Some(log) = log(partition) {
+                    records_of(&mut self.partitions, partition).committed.add_from(log, *from, *to);
+                }
+            }
+            Fact::RecordAcknowledged { record, partition, offset, .. } => {
+                let log = leading(cluster, partition);
+                let position = self.sent_mut(*record).and_then(|sent| {
+                    let appended = match sent.answer {
+                        Answer::Appended(position) => Some(position),
+                        // A duplicate is acknowledged with the offset of the first attempt (`ProducerStateManager`).
+                        _ => offset.zip(log).and_then(|(offset, (log, _))| {
+                            log.epochs.epoch_for_offset(offset).map(|epoch| OffsetAndEpoch { epoch, offset })
+                        }),
+                    };
+                    let position = offset.and(appended);
+                    sent.appended = sent.appended.or(position);
+                    sent.answer = if offset.is_some() { Answer::Acknowledged(position) } else { Answer::Unasked };
+                    position
+                });
+                if let Some(position) = position {
+                    let records = records_of(&mut self.partitions, partition);
+                    records.acknowledge(OffsetRange::one(position), log);
+                    let transaction = self.transactions.iter_mut().find(|((producer, _), _)| *producer == node);
+                    match transaction.map(|(_, transaction)| transaction) {
+                        Some(transaction) if transaction.aborted => records.abort(OffsetRange::one(position)),
+                        Some(transaction) => transaction.acknowledged.push((partition.clone(), OffsetRange::one(position))),
+                        None => {}
+                    }
+                }
+            }
+            Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, transaction, .. } => {
+                let acknowledged = OffsetRange { epoch: *leader_epoch, from: *base_offset, to: last_offset + 1 };
+                let of = records_of(&mut self.partitions, partition);
+                of.acknowledge(acknowledged, leading(cluster, partition));
+                of.resent.answered(node, true);
+                if let Some(id) = transaction {
+                    self.transactions.entry((node, id.clone())).or_default().acknowledged.push((partition.clone(), acknowledged));
+                }
+            }
+            Fact::RequestFailed { request, partition: Some(partition), .. } if *request == Api::Produce => {
+                records_of(&mut self.partitions, partition).resent.answered(node, false);
+            }
+            // Who sent them is of no interest any more.
+            Fact::RecordsRemoved { partition, to, .. } => {
+                for (_, sent) in records_of(&mut self.partitions, partition).producers.iter_mut() {
+                    sent.0.retain(|range| range.to > *to);
+                }
+            }
+            Fact::RecordFailed { record, partition, error, .. } => {
+                let Some(sent) = self.sent_mut(*record) else { return };
+                sent.answer = Answer::Failed { error: *error };
+                if let Some((partition, position)) = partition.as_ref().zip(sent.appended) {
+                    records_of(&mut self.partitions, partition).failed.add_one(position);
+                }
+            }
+            Fact::RecordsRead { partition, first_offset, last_offset, .. } => {
+                let Some((log, _)) = leading(cluster, partition) else { return };
+                records_of(&mut self.partitions, partition).read.add_from(log, *first_offset, last_offset + 1);
+            }
+            Fact::BecameLeader { partition, leader_epoch, .. } => {
+                if let Some(log) = log(partition) {
+                    let registration = cluster.metadata().and_then(|image| image.partition(partition)).filter(|of| of.leader == node.0);
+                    let elected_in = registration.map_or(*leader_epoch, |of| of.leader_epoch);
+                    records_of(&mut self.partitions, partition).new_leader(log, *leader_epoch, elected_in);
+                }
+            }
+            Fact::TransactionBegun { id } => {
+                self.transactions.retain(|(producer, _), _| *producer != node);
+                self.transactions.insert((node, id.clone()), OpenTransaction::default());
+            }
+            Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),
+            Fact::TransactionDecided { id, commit: false, .. } => {
+                for ((producer, _), transaction) in self.transactions.iter_mut().filter(|((_, other), _)| other == id) {
+                    // A simulated producer says when its next one begins.
+                    transaction.aborted = cluster.producer(*producer).is_some();
+                    for (partition, acknowledged) in std::mem::take(&mut transaction.acknowledged) {
+                        records_of(&mut self.partitions, &partition).abort(acknowledged);
+                    }
+                }
+            }
+            Fact::TopicDeleted { topic } => self.partitions.retain(|partition, _| partition.topic != *topic),
+            _ => {}
+        }
+    }
+
+    fn sent_mut(&mut self, record: RecordId) -> Option<&mut Sent> {
+        let sends = self.sends.get_mut(&record.producer)?;
+        let at = sends.binary_search_by_key(&record.number, |sent| sent.record.number).ok()?;
+        sends.get_mut(at)
+    }
+
+    /// A producer's recent sends and all unanswered ones, oldest first.
+    pub fn sends(&self, producer: NodeId) -> impl DoubleEndedIterator<Item = &Sent> {
+        self.sends.get(&producer.0).into_iter().flatten()
+    }
+
+    pub fn fate(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Fate {
+        let Some(records) = self.partitions.get(partition) else { return Fate::default() };
+        Fate {
+            acknowledged: records.acknowledged.has(position),
+            failed: records.failed.has(position),
+            committed: records.committed.has(position),
+            read: records.read.has(position),
+            duplicated: records.duplicated.has(position),
+            aborted: records.aborted.has(position),
+            lost: records.lost.has(position),
+        }
+    }
+
+    /// Whether the high watermark has passed a record: every replica in the ISR had it.
+    pub fn is_committed(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> bool {
+        self.partitions.get(partition).is_some_and(|records| records.committed.has(position))
+    }
+
+    /// How many records of a partition were acknowledged, including lost ones.
+    pub fn acknowledged(&self, partition: &TopicPartition) -> u64 {
+        self.partitions.get(partition).map_or(0, |records| records.acknowledged.len())
+    }
+
+    /// Acknowledged records that were lost.
+    pub fn lost(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).acknowledged)
+    }
+
+    /// Records that were read and then lost, acknowledged or not.
+    pub fn lost_after_read(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.all(|records| &records.lost).filter(|(partition, position)| self.fate(partition, *position).read)
+    }
+
+    /// Records that were read, and lost without ever being acknowledged.
+    pub fn vanished(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.lost_after_read().filter(|(partition, position)| self.fate(partition, *position).verdict() == Verdict::Vanished)
+    }
+
+    /// Records that were appended twice, at all their positions.
+    pub fn duplicated(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.all(|records| &records.duplicated)
+    }
+
+    /// Records that are in the log once more, because a producer sent them again.
+    pub fn stored_again(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.all(|records| &records.again).filter(|(partition, position)| !self.fate(partition, *position).lost)
+    }
+
+    /// Records that came behind later ones of the same client from outside, because it sent them again.
+    pub fn stored_late(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.all(|records| &records.late).filter(|(partition, position)| !self.fate(partition, *position).lost)
+    }
+
+    /// The latest record of a producer in a partition.
+    pub fn latest_of(&self, partition: &TopicPartition, producer: NodeId) -> Option<OffsetAndEpoch> {
+        self.partitions.get(partition)?.producers.get(&producer.0)?.0.last().map(OffsetRange::last)
+    }
+
+    /// The producer that sent a record.
+    pub fn producer_of(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<NodeId> {
+        let records = self.partitions.get(partition)?;
+        records.producers.iter().find(|(_, sent)| sent.has(position)).map(|(producer, _)| NodeId(*producer))
+    }
+
+    fn all(&self, of: fn(&Records) -> &RecordSet) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
+        self.partitions.iter().flat_map(move |(partition, records)| of(records).iter().map(move |position| (partition, position)))
+    }
+
+    /// How many acknowledged records of a partition were lost.
+    pub fn lost_of(&self, partition: &TopicPartition) -> usize {
+        self.partitions.get(partition).map_or(0, Records::lost_after_acknowledgement)
+    }
+
+    /// The acknowledged records of a partition that are in none of these logs.
+    pub fn missing_in<'a>(&self, partition: &TopicPartition, logs: impl Iterator<Item = &'a Log>) -> Vec<OffsetAndEpoch> {
+        let Some(records) = self.partitions.get(partition) else { return Vec::new() };
+        logs.fold(records.acknowledged.clone().without(&records.aborted), |missing, log| missing.missing_in(log)).iter().collect()
+    }
+
+    /// What the election of this epoch did; `None` until the new leader has taken over.
+    pub fn failover(&self, partition: &TopicPartition, leader_epoch: i32) -> Option<Failover> {
+        let failover = self.partitions.get(partition).map(|records| records.failover)?;
+        (failover.leader_epoch == leader_epoch).then_some(failover)
+    }
+}
+
+impl Records {
+    /// Compares a batch from outside with those before it.
+    fn compare(&mut self, client: NodeId, batch: &RecordBatch, log: &Log) {
+        let new = OffsetRange { epoch: batch.leader_epoch, from: batch.base_offset, to: batch.next_offset() };
+        match self.resent.append(client, batch, log) {
+            Some(Found::Twice(before)) => {
+                let count: i64 = before.iter().map(|old| old.to - old.from).sum();
+                let again = OffsetRange { to: new.to.min(new.from + count), ..new };
+                for range in before.into_iter().chain([again]) {
+                    self.duplicated.add(range.epoch, range.from, range.to);
+                }
+                self.again.add(again.epoch, again.from, again.to);
+            }
+            Some(Found::Late) => self.late.add(new.epoch, new.from, new.to),
+            None => {}
+        }
+    }
+
+    fn abort(&mut self, records: OffsetRange) {
+        self.aborted.add(records.epoch, records.from, records.to);
+        self.lost.remove(records);
+    }
+
+    fn append(&mut self, epoch: i32, from: i64, to: i64) {
+        self.appended.add(epoch, from, to);
+        // A leader that was cut off goes on appending until it hears that another was elected.
+        if epoch < self.failover.leader_epoch {
+            self.lost.add(epoch, from, to);
+        }
+    }
+
+    /// `leading` is the current leader's log and high watermark, if there is a leader.
+    fn acknowledge(&mut self, acknowledged: OffsetRange, leading: Option<(&Log, i64)>) {
+        let OffsetRange { epoch, from, to } = acknowledged;
+        self.acknowledged.add(epoch, from, to);
+        let is_there = leading.is_none_or(|(log, _)| has(log, acknowledged.first()) && has(log, acknowledged.last()));
+        if is_there && self.lost.touching(acknowledged).is_empty() {
+            if leading.is_none_or(|(_, high_watermark)| to > high_watermark) {
+                self.early = Some(acknowledged.last());
+            }
+            return;
+        }
+        // The response of a deposed leader can arrive after the next election.
+        let all = RecordSet(vec![acknowledged]);
+        let mut lost = all.and(&self.lost);
+        for range in leading.map(|(log, _)| all.missing_in(log)).unwrap_or_default().0 {
+            lost.add(epoch, range.from, range.to);
+            self.lost.add(epoch, range.from, range.to);
+        }
+        self.failover.lose(&lost);
+    }
+
+    fn new_leader(&mut self, log: &Log, leader_epoch: i32, elected_in: i32) {
+        // A broker that was paused takes over although its epoch has ended.
+        if leader_epoch < self.failover.leader_epoch {
+            return;
+        }
+        let before = std::mem::replace(&mut self.lost, self.appended.missing_in(log).without(&self.aborted));
+        let lucky = self.early.take().is_some_and(|position| has(log, position));
+        let kept = self.acknowledged.clone().without(&self.lost).0.last().map(OffsetRange::last);
+        // In ZooKeeper mode a reassignment ends with two epochs at once. The leader takes over in both, but that is one election.
+        let same = Some(self.failover).filter(|failover| failover.elected_in == elected_in).unwrap_or_default();
+        self.failover = Failover { leader_epoch, elected_in, lucky: lucky || same.lucky, kept, ..same };
+        self.failover.lose(&self.lost.and(&self.acknowledged).without(&before));
+    }
+
+    fn lost_after_acknowledgement(&self) -> usize {
+        self.lost.and(&self.acknowledged).len() as usize
+    }
+}
+
+/// The log and high watermark of a partition's leader, once that broker knows that it leads.
+fn leading<'a>(cluster: &'a Cluster, partition: &TopicPartition) -> Option<(&'a Log, i64)> {
+    let registration = cluster.metadata()?.partition(partition)?;
+    let replica = cluster.brokers.get(&registration.leader)?.replicas.get(partition)?;
+    replica.leader().is_some().then_some((&replica.log, replica.high_watermark))
+}

@@ -1,0 +1,885 @@
+//! Parses a line of text into a [`Command`]: the language of scenario files, shared links, the console and the command line.
+//!
+//! A line is a list of words. `name=value` is an option or a configuration. A word or value with whitespace, `#` or a newline must be a
+//! JSON string, and `#` outside of one begins a comment.
+
+mod on;
+mod outside;
+mod promise;
+mod setting;
+mod topic;
+
+use crate::kafka::protocol::Api;
+use std::rc::Rc;
+
+use super::command::{
+    Acknowledgement, Command, ConfigResource, Configs, Describe, ElectionType, Fraction, Micros, NewCluster, NodeName, Profile, Rate, Send,
+    Subscription, TopicPartition, Truncation, When,
+};
+use crate::kafka::config::nearest::nearest;
+use crate::kafka::config::{self, Scope};
+use crate::sim::{EPOCH, SECOND};
+pub use on::occurrences;
+pub(super) use on::{ALWAYS, PARTS, begins_act};
+pub(super) use outside::{REQUEST, client_name};
+
+/// Every command, each with arguments to try. `help` prints them, and the parser knows no command that is missing here.
+pub const COMMANDS: &[(&str, &[&str])] = &[
+    ("cluster", &["brokers=3 controllers=3", "brokers=6 racks=a,b,c min.insync.replicas=2", "brokers=3 profile=3.9-zk"]),
+    ("world", &["DATA"]),
+    ("broker", &["4", "4 rack=a"]),
+    ("unregister", &["broker-1"]),
+    ("topic", &["payments partitions=4 replication=3", "payments replicas=1,2,3/2,3,1 min.insync.replicas=2"]),
+    ("partitions", &["orders 6"]),
+    (
+        "config",
+        &[
+            "orders min.insync.replicas=1",
+            "unclean.leader.election.enable=true",
+            "broker=1 log.retention.ms=60000",
+            "group=g consumer.session.timeout.ms=50000",
+        ],
+    ),
+    ("delete", &["orders"]),
+    ("delete-records", &["orders-0 5"]),
+    ("producer", &["p2 acks=1"]),
+    ("produce", &["p1 orders key=apple value=1", "p1 orders partition=0 value=v count=3"]),
+    ("send", &["p1 orders key=apple value=1"]),
+    ("await", &["p1"]),
+    ("rate", &["p1 orders 5/s key=apple,lemon", "p1 off"]),
+    ("begin", &["p1"]),
+    ("commit", &["c1"]),
+    ("abort", &["p1"]),
+    ("offsets", &["p1 c1", "p1 c1 epoch=3"]),
+    ("consumer", &["c4 topics=orders group=g", "c4 assign=orders-0,orders-1 auto.offset.reset=earliest"]),
+    ("subscribe", &["c1 topics=orders,payments"]),
+    ("poll", &["c1 off", "c1 on"]),
+    ("share", &["s1 topics=orders group=s"]),
+    ("acknowledge", &["s1 orders-0@3 accept", "s1 all release"]),
+    ("reset", &["g orders-0@5"]),
+    ("read", &["c1"]),
+    ("seek", &["c1 orders-0 5"]),
+    ("close", &["c1"]),
+    ("freeze", &["c1"]),
+    ("thaw", &["c1"]),
+    ("kill", &["broker-1", "controller-3001", "c1"]),
+    ("stop", &["broker-1"]),
+    ("start", &["broker-1", "broker-1 log.flush.interval.messages=1"]),
+    ("pause", &["broker-1"]),
+    ("resume", &["broker-1"]),
+    ("power-loss", &["broker-1", "broker-1 keep=orders-0:3"]),
+    ("lose-disk", &["broker-1"]),
+    ("lose-dir", &["broker-1 b"]),
+    ("cut", &["broker-1 broker-2", "broker-1 -> p1"]),
+    ("heal", &["broker-1 broker-2", ""]),
+    ("slow", &["broker-1 broker-2 latency=200ms", "broker-1 p1 latency=50ms jitter=10ms loss=1/10"]),
+    ("fail", &["broker-2 orders-0"]),
+    ("disk", &["broker-1 latency=50ms"]),
+    ("elect", &["preferred orders-0", "unclean orders-0"]),
+    ("reassign", &["orders-0 3,2,1", "cancel orders-0"]),
+    ("after", &["2m start broker-1"]),
+    (
+        "on",
+        &[
+            "Produce orders-0 nth=3 kill broker-1",
+            "OffsetCommit g times=2 error REBALANCE_IN_PROGRESS",
+            "Fetch orders from=c1 times=always delay response 500ms",
+            "LeaderElected orders-0 pause broker-2",
+            "Produce orders-0 lose response",
+            "off",
+        ],
+    ),
+    ("delay", &["request 2s p1 broker-1", "response 500ms c1 broker-1"]),
+    ("lose", &["response p1 broker-1", "request p1 broker-1 nth=2"]),
+    ("wait", &["12s", "on LeaderElected orders-0", "on"]),
+    ("describe", &["topic orders", "log orders-0", "group g", "brokers", "quorum", "records", "records all"]),
+    (
+        "promise",
+        &[
+            "nothing-lost",
+            "nothing-read-lost",
+            "stored-once",
+            "key-order",
+            "read-once",
+            "read-within 30s",
+            "online-within 30s",
+            "describe topic orders answer=\"orders-0 leader=* isr=1,2,3\"",
+        ],
+    ),
+    ("outside", &["1 connect checkout broker-1", "1 request 1 ApiVersions AQA", "1 close"]),
+];
+
+const CLUSTER: &[&str] = &["brokers", "ids", "controllers", "racks", "profile", "seed", "elr", "truncate", "start", "latency", "uneven"];
+/// The versions of Kafka that a cluster can behave like.
+pub const PROFILES: &[(&str, Profile)] = &[
+    ("4.4", Profile::Kafka44),
+    ("4.1", Profile::Kafka41),
+    ("4.0", Profile::Kafka40),
+    ("3.9-kraft", Profile::Kafka39Kraft),
+    ("3.9-zk", Profile::Kafka39Zk),
+    ("3.4-kraft", Profile::Kafka34Kraft),
+    ("2.3-zk", Profile::Kafka23Zk),
+];
+/// The ways in which followers can truncate.
+pub const TRUNCATIONS: &[(&str, Truncation)] =
+    &[("hw", Truncation::HighWatermark), ("kip101", Truncation::Kip101), ("kip279", Truncation::Kip279), ("kip320", Truncation::Kip320)];
+pub(super) const ELECTIONS: &[(&str, ElectionType)] = &[("preferred", ElectionType::Preferred), ("unclean", ElectionType::Unclean)];
+pub(super) const SWITCH: &[(&str, bool)] = &[("on", true), ("off", false)];
+pub(super) const ACKNOWLEDGEMENTS: &[(&str, Acknowledgement)] = &[
+    ("accept", Acknowledgement::Accept),
+    ("release", Acknowledgement::Release),
+    ("reject", Acknowledgement::Reject),
+    ("renew", Acknowledgement::Renew),
+];
+pub(super) const UNITS: &[(&str, Micros)] = &[("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000)];
+/// A century, so that adding a duration to an instant can't overflow.
+const LONGEST: Micros = 100 * 365 * 24 * 3_600_000_000;
+/// The highest broker id. Controllers have the ids after it.
+pub const MAX_BROKER: i32 = 3_000;
+// More brokers in a new cluster, or more records from one command, would only freeze the browser.
+pub const MOST_BROKERS: i64 = 100;
+const MOST_RECORDS: i64 = 10_000;
+
+/// What the parser expected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Expected {
+    Command,
+    /// A command that can be given later by itself.
+    Delayed,
+    /// A request or a fact that can be waited for.
+    Occurrence,
+    /// One of these options, or what happens then.
+    Then(&'static [&'static str]),
+    OneOf(Vec<&'static str>),
+    /// One of these options.
+    Option(&'static [&'static str]),
+    /// One of these options, or a configuration of Kafka.
+    Configuration(&'static [&'static str], Scope),
+    /// This option is required.
+    Given(&'static str),
+    /// Each option or configuration may be given only once.
+    Once,
+    /// This option excludes the other.
+    Without(&'static str),
+    Topic,
+    Group,
+    Directory,
+    /// A request of a stock client, as a server records it.
+    Request,
+    /// A stored world.
+    World,
+    /// A command that this run has had.
+    OfThisRun,
+    /// What could have been different in a run, such as `acks=all`.
+    Change,
+    /// Such as `orders-0`.
+    Partition,
+    /// A partition and how many of its records to keep, such as `orders-0:3`.
+    Kept,
+    /// A partition and an offset, such as `orders-0@3`.
+    Record,
+    Broker,
+    /// A broker, a controller, a client or `zk`.
+    Node,
+    Client,
+    /// A whole number between two bounds.
+    Number(i64, i64),
+    /// Broker ids, such as `1,2,3`.
+    Brokers,
+    /// This many different broker ids.
+    Ids(i32),
+    /// For each of so many partitions, ids of its replicas; the leader is in the ISR.
+    ForEach(usize),
+    /// Such as `250ms`.
+    Duration,
+    /// Such as `5/s`.
+    Rate,
+    /// Such as `1/10`.
+    Fraction,
+    /// Such as `@9.5` or `@9.427123+2`.
+    Instant,
+    /// An instant that isn't before this one.
+    Since(When),
+    /// The closing quote of a JSON string.
+    StringEnd,
+    End,
+}
+
+/// Why a line can't be parsed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ParseError {
+    /// In characters, from 1.
+    pub column: usize,
+    /// The word at that column; empty at the end of the line.
+    pub found: String,
+    pub expected: Expected,
+    /// The word that may have been meant.
+    pub nearest: Option<String>,
+}
+
+type Parsed<T> = Result<T, ParseError>;
+
+/// A word of a line: `name=text`, or only `text`.
+#[derive(Clone, Debug)]
+struct Word {
+    column: usize,
+    raw: String,
+    name: Option<String>,
+    text: String,
+}
+
+impl Word {
+    fn error(&self, expected: Expected) -> ParseError {
+        ParseError { column: self.column, found: self.raw.clone(), expected, nearest: None }
+    }
+
+    fn value(&self) -> Rc<str> {
+        Rc::from(self.text.as_str())
+    }
+
+    fn choice<T: Copy>(&self, choices: &[(&'static str, T)]) -> Parsed<T> {
+        choices.iter().find(|(word, _)| *word == self.text).map(|(_, choice)| *choice).ok_or_else(|| {
+            let words: Vec<&'static str> = choices.iter().map(|(word, _)| *word).collect();
+            let nearest = nearest(&self.text, words.iter().copied());
+            let nearest = nearest.map(|word| self.name.as_ref().map_or(word.to_owned(), |name| format!("{name}={word}")));
+            ParseError { nearest, ..self.error(Expected::OneOf(words)) }
+        })
+    }
+
+    fn number(&self, low: i64, high: i64) -> Parsed<i64> {
+        integer(&self.text).filter(|n| (low..=high).contains(n)).ok_or_else(|| self.error(Expected::Number(low, high)))
+    }
+
+    fn int(&self) -> Parsed<i32> {
+        Ok(self.number(i32::MIN.into(), i32::MAX.into())? as i32)
+    }
+
+    fn broker(&self) -> Parsed<i32> {
+        node_id(&self.text).filter(|id| (0..=MAX_BROKER).contains(id)).ok_or_else(|| self.error(Expected::Broker))
+    }
+
+    fn client(&self) -> Parsed<Rc<str>> {
+        if is_client(&self.text) { Ok(self.value()) } else { Err(self.error(Expected::Client)) }
+    }
+
+    fn node(&self) -> Parsed<NodeName> {
+        match node_id(&self.text) {
+            Some(id) if id >= 0 => Ok(NodeName::Node(id)),
+            _ if is_zookeeper(&self.text) => Ok(NodeName::Zk),
+            _ if is_client(&self.text) => Ok(NodeName::Client(self.value())),
+            _ => Err(self.error(Expected::Node)),
+        }
+    }
+
+    fn partition(&self) -> Parsed<TopicPartition> {
+        partition(&self.text).ok_or_else(|| self.error(Expected::Partition))
+    }
+
+    /// Such as `orders-0@3`.
+    fn record(&self, text: &str) -> Parsed<(TopicPartition, i64)> {
+        let record = text.rsplit_once('@').and_then(|(name, offset)| Some((partition(name)?, integer(offset)?)));
+        record.ok_or_else(|| self.error(Expected::Record))
+    }
+
+    fn brokers(&self) -> Parsed<Vec<i32>> {
+        brokers(&self.text).ok_or_else(|| self.error(Expected::Brokers))
+    }
+
+    fn duration(&self) -> Parsed<Micros> {
+        duration(&self.text).ok_or_else(|| self.error(Expected::Duration))
+    }
+
+    fn when(&self) -> Parsed<When> {
+        when(&self.text).ok_or_else(|| self.error(Expected::Instant))
+    }
+
+    fn rate(&self) -> Parsed<Rate> {
+        let rate = self.text.split_once('/').and_then(|(count, per)| {
+            let count = integer(count).filter(|n| (1..=MOST_RECORDS).contains(n))? as u32;
+            let per = match UNITS.iter().find(|(unit, _)| *unit == per) {
+                Some((_, micros)) => *micros,
+                None => duration(per).filter(|per| *per > 0)?,
+            };
+            Some(Rate { count, per })
+        });
+        rate.ok_or_else(|| self.error(Expected::Rate))
+    }
+
+    fn fraction(&self) -> Parsed<Fraction> {
+        let fraction = self.text.split_once('/').and_then(|(part, of)| {
+            let (part, of) = (u32::try_from(integer(part)?).ok()?, u32::try_from(integer(of)?).ok()?);
+            (of > 0 && part <= of).then_some(Fraction { part, of })
+        });
+        fraction.ok_or_else(|| self.error(Expected::Fraction))
+    }
+
+    fn names(&self) -> Vec<Rc<str>> {
+        if self.text.is_empty() { Vec::new() } else { self.text.split(',').map(Rc::from).collect() }
+    }
+}
+
+/// Parses a whole number, without a leading `+`.
+fn integer(text: &str) -> Option<i64> {
+    if text.starts_with('+') { None } else { text.parse().ok() }
+}
+
+/// Parses the id of a broker or controller: `1`, or as the page names it, `broker-1` or `controller-3001`.
+fn node_id(text: &str) -> Option<i32> {
+    let (number, ids) = if let Some(number) = text.strip_prefix("broker-") {
+        (number, 0..=MAX_BROKER)
+    } else if let Some(number) = text.strip_prefix("controller-") {
+        (number, MAX_BROKER + 1..=i32::MAX)
+    } else {
+        (text, i32::MIN..=i32::MAX)
+    };
+    integer(number).and_then(|id| i32::try_from(id).ok()).filter(|id| ids.contains(id))
+}
+
+fn is_zookeeper(text: &str) -> bool {
+    text == "zk" || text == "ZooKeeper"
+}
+
+fn is_client(text: &str) -> bool {
+    let mut letters = text.chars();
+    letters.next().is_some_and(|first| first.is_alphabetic() || first == '_')
+        && letters.all(|c| c.is_alphanumeric() || "._-".contains(c))
+        && node_id(text).is_none()
+        && !is_zookeeper(text)
+}
+
+fn partition(text: &str) -> Option<TopicPartition> {
+    let (topic, number) = text.rsplit_once('-')?;
+    let partition = number.bytes().all(|b| b.is_ascii_digit()).then(|| number.parse().ok())??;
+    (!topic.is_empty()).then(|| TopicPartition { topic: Rc::from(topic), partition })
+}
+
+fn brokers(text: &str) -> Option<Vec<i32>> {
+    if text.is_empty() {
+        return Some(Vec::new());
+    }
+    text.split(',').map(node_id).collect()
+}
+
+fn duration(text: &str) -> Option<Micros> {
+    let digits = text.find(|c: char| !c.is_ascii_digit())?;
+    let (count, unit) = text.split_at(digits);
+    let (_, micros) = UNITS.iter().find(|(name, _)| *name == unit)?;
+    count.parse::<Micros>().ok()?.checked_mul(*micros).filter(|span| *span <= LONGEST)
+}
+
+fn when(text: &str) -> Option<When> {
+    let text = text.strip_prefix('@')?;
+    let (time, steps) = text.split_once('+').map_or((text, None), |(time, steps)| (time, Some(steps)));
+    let (seconds, fraction) = time.split_once('.').unwrap_or((time, "0"));
+    let number = |digits: &str| digits.bytes().all(|b| b.is_ascii_digit()).then(|| digits.parse::<u64>().ok())?;
+    let micros = number(fraction).filter(|_| fraction.len() <= 6)? * 10_u64.pow(6 - fraction.len() as u32);
+    let since = Micros::try_from(number(seconds)?).ok()?.checked_mul(SECOND)?.checked_add(micros as Micros)?;
+    let steps = steps.map_or(Some(None), |steps| number(steps).map(Some))?;
+    (since <= LONGEST).then_some(When { at: EPOCH + since, steps })
+}
+
+/// Splits a line into words, up to a comment. Also returns the column after its end.
+fn words(line: &str) -> Parsed<(Vec<Word>, usize)> {
+    let letters: Vec<char> = line.chars().collect();
+    let mut words = Vec::new();
+    let mut at = 0;
+    while at < letters.len() && letters[at] != '#' {
+        if letters[at].is_whitespace() {
+            at += 1;
+            continue;
+        }
+        let begin = at;
+        let mut name = None;
+        let mut text = String::new();
+        while at < letters.len() && !letters[at].is_whitespace() && letters[at] != '#' {
+            let fresh = text.is_empty() && (at == begin || letters[at - 1] == '=');
+            match letters[at] {
+                '"' if fresh => {
+                    let broken = |at: usize| ParseError {
+                        column: begin + 1,
+                        found: letters[begin..at.min(letters.len())].iter().collect(),
+                        expected: Expected::StringEnd,
+                        nearest: None,
+                    };
+                    let (string, after) = json_string(&letters, at).ok_or_else(|| broken(letters.len()))?;
+                    // `"a"b` is not a JSON string.
+                    if after < letters.len() && !letters[after].is_whitespace() && letters[after] != '#' {
+                        return Err(broken(after + 1));
+                    }
+                    text = string;
+                    at = after;
+                    break;
+                }
+                '=' if name.is_none() && at > begin => {
+                    name = Some(std::mem::take(&mut text));
+                    at += 1;
+                }
+                letter => {
+                    text.push(letter);
+                    at += 1;
+                }
+            }
+        }
+        words.push(Word { column: begin + 1, raw: letters[begin..at].iter().collect(), name, text });
+    }
+    Ok((words, line.trim_end().chars().count() + 1))
+}
+
+/// Reads the JSON string that begins at `at`. Returns its text and the position after it.
+fn json_string(letters: &[char], at: usize) -> Option<(String, usize)> {
+    let hex =
+        |at: usize| -> Option<u32> { letters.get(at..at + 4)?.iter().try_fold(0, |number, digit| Some(number * 16 + digit.to_digit(16)?)) };
+    let mut text = String::new();
+    let mut at = at + 1;
+    loop {
+        match *letters.get(at)? {
+            '"' => return Some((text, at + 1)),
+            '\\' => {
+                at += 2;
+                text.push(match *letters.get(at - 1)? {
+                    letter @ ('"' | '\\' | '/') => letter,
+                    'b' => '\u{8}',
+                    'f' => '\u{c}',
+                    'n' => '\n',
+                    'r' => '\r',
+                    't' => '\t',
+                    'u' => {
+                        let mut code = hex(at)?;
+                        at += 4;
+                        if (0xd800..0xdc00).contains(&code) && letters.get(at..at + 2) == Some(&['\\', 'u']) {
+                            let low = hex(at + 2).filter(|low| (0xdc00..0xe000).contains(low))?;
+                            code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
+                            at += 6;
+                        }
+                        char::from_u32(code)?
+                    }
+                    _ => return None,
+                });
+            }
+            letter => {
+                text.push(letter);
+                at += 1;
+            }
+        }
+    }
+}
+
+/// The words of a line that are still to be parsed.
+struct Line {
+    words: std::vec::IntoIter<Word>,
+    end: usize,
+    /// The API of the request that the next command is about, if `on` has waited for one.
+    request: Option<Api>,
+    /// How many commands wait for others in this line.
+    waits: usize,
+}
+
+/// Options and configurations at the end of a line.
+struct Options {
+    given: Vec<Word>,
+    configs: Configs,
+    end: usize,
+}
+
+impl Line {
+    fn of(text: &str) -> Parsed<Line> {
+        let (words, end) = words(text)?;
+        Ok(Line { words: words.into_iter(), end, request: None, waits: 0 })
+    }
+
+    /// The command that the rest of the line is; `None` if there is nothing left.
+    fn command(&mut self) -> Parsed<Option<Command>> {
+        self.words.next().map(|word| command(&word, self)).transpose()
+    }
+
+    /// The next word, which must not be `name=value`.
+    fn next(&mut self, expected: Expected) -> Parsed<Word> {
+        match self.words.next() {
+            Some(word) if word.name.is_none() => Ok(word),
+            Some(word) => Err(word.error(expected)),
+            None => Err(ParseError { column: self.end, found: String::new(), expected, nearest: None }),
+        }
+    }
+
+    /// The next word, if it is wanted and not `name=value`.
+    fn next_if(&mut self, wanted: impl Fn(&Word) -> bool) -> Option<Word> {
+        let fits = self.words.as_slice().first().is_some_and(|word| word.name.is_none() && wanted(word));
+        if fits { self.words.next() } else { None }
+    }
+
+    fn choice<T: Copy>(&mut self, choices: &[(&'static str, T)]) -> Parsed<T> {
+        self.next(Expected::OneOf(choices.iter().map(|(word, _)| *word).collect()))?.choice(choices)
+    }
+
+    fn topic(&mut self) -> Parsed<Rc<str>> {
+        Ok(self.next(Expected::Topic)?.value())
+    }
+
+    fn client(&mut self) -> Parsed<Rc<str>> {
+        self.next(Expected::Client)?.client()
+    }
+
+    fn node(&mut self) -> Parsed<NodeName> {
+        self.next(Expected::Node)?.node()
+    }
+
+    fn partition(&mut self) -> Parsed<TopicPartition> {
+        self.next(Expected::Partition)?.partition()
+    }
+
+    fn offset(&mut self) -> Parsed<i64> {
+        self.next(Expected::Number(i64::MIN, i64::MAX))?.number(i64::MIN, i64::MAX)
+    }
+
+    fn end(&mut self) -> Parsed<()> {
+        match self.words.next() {
+            Some(word) => Err(word.error(Expected::End)),
+            None => Ok(()),
+        }
+    }
+
+    /// Parses the rest of the line: options named in `known` and, with a scope, configurations of Kafka.
+    fn options(&mut self, known: &'static [&'static str], scope: Option<Scope>) -> Parsed<Options> {
+        let expected = || match scope {
+            Some(scope) => Expected::Configuration(known, scope),
+            None => Expected::Option(known),
+        };
+        let mut options = Options { given: Vec::new(), configs: Vec::new(), end: self.end };
+        for word in self.words.by_ref() {
+            let name = word.name.as_deref().unwrap_or(&word.text);
+            let is_option = known.contains(&name);
+            let is_config = !is_option && scope.is_some_and(|scope| accepts(scope, name));
+            if word.name.is_none() || !(is_option || is_config) {
+                let value = word.raw.split_once('=').map_or("", |(_, value)| value);
+                let nearest = nearest(name, known.iter().copied()).or_else(|| config::nearest(scope?, name));
+                return Err(ParseError { nearest: nearest.map(|name| format!("{name}={value}")), ..word.error(expected()) });
+            }
+            if options.given.iter().any(|other| other.name == word.name) || options.configs.iter().any(|(other, _)| **other == *name) {
+                return Err(word.error(Expected::Once));
+            }
+            if is_option {
+                options.given.push(word);
+            } else {
+                options.configs.push((Rc::from(name), word.value()));
+            }
+        }
+        Ok(options)
+    }
+}
+
+/// Whether a configuration name is passed on to Kafka. Brokers refuse unknown names of topic configurations (INVALID_CONFIG), so anything
+/// that looks like one is. Clients and brokers ignore unknown names of their own, so here they count as typos.
+fn accepts(scope: Scope, name: &str) -> bool {
+    config::lookup(scope, name).is_some() || (scope == Scope::Topic && name.contains('.'))
+}
+
+impl Options {
+    fn take(&mut self, name: &str) -> Option<Word> {
+        let at = self.given.iter().position(|word| word.name.as_deref() == Some(name))?;
+        Some(self.given.remove(at))
+    }
+
+    fn read<T>(&mut self, name: &str, read: impl Fn(&Word) -> Parsed<T>) -> Parsed<Option<T>> {
+        self.take(name).map(|word| read(&word)).transpose()
+    }
+
+    /// The topics that must be given.
+    fn topics(&mut self) -> Parsed<Vec<Rc<str>>> {
+        self.take("topics").map(|topics| topics.names()).ok_or_else(|| self.missing(Expected::Given("topics")))
+    }
+
+    fn missing(&self, expected: Expected) -> ParseError {
+        ParseError { column: self.end, found: String::new(), expected, nearest: None }
+    }
+}
+
+impl Command {
+    /// Parses one line; an empty one is an error. See [`Command::parse_line`].
+    pub fn parse(line: &str) -> Result<Command, ParseError> {
+        let end = line.trim_end().chars().count() + 1;
+        let none = ParseError { column: end, found: String::new(), expected: Expected::Command, nearest: None };
+        Command::parse_line(line)?.ok_or(none)
+    }
+
+    /// Parses one line; `None` if it is empty or a comment.
+    pub fn parse_line(line: &str) -> Result<Option<Command>, ParseError> {
+        Line::of(line)?.command()
+    }
+}
+
+/// Parses a line of a scenario, which may begin with an instant, not before `last`: `@9.5 kill 1`.
+pub(super) fn parse_timed(line: &str, last: Option<When>) -> Parsed<(Option<When>, Option<Command>)> {
+    let mut line = Line::of(line)?;
+    let Some(word) = line.next_if(|word| word.text.starts_with('@')) else { return Ok((None, line.command()?)) };
+    let when = word.when()?;
+    match last.filter(|last| when.at < last.at) {
+        Some(last) => Err(word.error(Expected::Since(last))),
+        None => Ok((Some(when), line.command()?)),
+    }
+}
+
+fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
+    let request = line.request.take();
+    let unknown = || {
+        let faults = request.map(|_| "error");
+        let nearest = nearest(&word.text, COMMANDS.iter().map(|(command, _)| *command).chain(faults)).map(str::to_owned);
+        ParseError { nearest, ..word.error(Expected::Command) }
+    };
+    if word.name.is_some() || COMMANDS.iter().all(|(command, _)| *command != word.text) {
+        return Err(unknown());
+    }
+    let command = match word.text.as_str() {
+        "cluster" => cluster(line)?,
+        "world" => Command::World(line.next(Expected::World)?.value()),
+        "broker" => {
+            let broker = line.next(Expected::Broker)?.broker()?;
+            let mut options = line.options(&["rack"], None)?;
+            Command::Broker { broker, rack: options.take("rack").map(|rack| rack.value()) }
+        }
+        "unregister" => Command::Unregister { broker: line.next(Expected::Broker)?.broker()? },
+        "topic" => topic::topic(line)?,
+        "partitions" => {
+            let topic = line.topic()?;
+            Command::Partitions { topic, count: line.next(Expected::Number(i32::MIN.into(), i32::MAX.into()))?.int()? }
+        }
+        "config" => {
+            let named = |name: &str| line.words.as_slice().first().filter(|word| word.name.as_deref() == Some(name));
+            let (group, broker) = (named("group").map(Word::value), named("broker").map(Word::broker).transpose()?);
+            let (resource, scope) = if let Some(group) = group {
+                line.words.next();
+                (ConfigResource::Group(group), Scope::Group)
+            } else if broker.is_some() {
+                line.words.next();
+                (ConfigResource::Broker(broker), Scope::Broker)
+            } else if let Some(topic) = line.next_if(|_| true) {
+                (ConfigResource::Topic(topic.value()), Scope::Topic)
+            } else {
+                (ConfigResource::Broker(None), Scope::Broker)
+            };
+            let options = line.options(&[], Some(scope))?;
+            if options.configs.is_empty() {
+                return Err(options.missing(Expected::Configuration(&[], scope)));
+            }
+            Command::Config { resource, configs: options.configs }
+        }
+        "delete" => Command::Delete { topic: line.topic()? },
+        "delete-records" => Command::DeleteRecords { partition: line.partition()?, offset: line.offset()? },
+        "producer" => {
+            let producer = line.client()?;
+            Command::Producer { producer, configs: line.options(&[], Some(Scope::Producer))?.configs }
+        }
+        "produce" => Command::Produce { producer: line.client()?, send: send(line, true)? },
+        "send" => Command::Send { producer: line.client()?, send: send(line, true)? },
+        "await" => Command::Await { producer: line.client()? },
+        "rate" => rate(line)?,
+        "begin" => Command::Begin { producer: line.client()? },
+        "commit" => Command::Commit { client: line.client()? },
+        "abort" => Command::Abort { producer: line.client()? },
+        "offsets" => {
+            let (producer, consumer) = (line.client()?, line.client()?);
+            Command::Offsets { producer, consumer, epoch: line.options(&["epoch"], None)?.read("epoch", Word::int)? }
+        }
+        "consumer" => consumer(line)?,
+        "subscribe" => {
+            let consumer = line.client()?;
+            Command::Subscribe { consumer, topics: line.options(&["topics"], None)?.topics()? }
+        }
+        "poll" => Command::Poll { consumer: line.client()?, on: line.choice(SWITCH)? },
+        "share" => {
+            let consumer = line.client()?;
+            let mut options = line.options(&["topics", "group"], Some(Scope::Consumer))?;
+            let group = options.take("group").map(|group| group.value());
+            let group = group.ok_or_else(|| options.missing(Expected::Given("group")))?;
+            Command::Share { consumer, topics: options.topics()?, group, configs: options.configs }
+        }
+        "acknowledge" => {
+            let consumer = line.client()?;
+            let held = line.next(Expected::Record)?;
+            let records =
+                if held.text == "all" { None } else { Some(held.text.split(',').map(|r| held.record(r)).collect::<Parsed<_>>()?) };
+            Command::Acknowledge { consumer, records, answer: line.choice(ACKNOWLEDGEMENTS)? }
+        }
+        "reset" => {
+            let group = line.next(Expected::Group)?.value();
+            let word = line.next(Expected::Record)?;
+            let (partition, offset) = word.record(&word.text)?;
+            Command::Reset { group, partition, offset }
+        }
+        "read" => Command::Read { consumer: line.client()? },
+        "seek" => Command::Seek { consumer: line.client()?, partition: line.partition()?, offset: line.offset()? },
+        "close" => Command::Close { client: line.client()? },
+        "freeze" => Command::Freeze { client: line.client()? },
+        "thaw" => Command::Thaw { client: line.client()? },
+        "kill" => Command::Kill { node: line.node()? },
+        "stop" => Command::Stop { node: line.node()? },
+        "start" => {
+            let node = line.node()?;
+            Command::Start { node, configs: line.options(&[], Some(Scope::Broker))?.configs }
+        }
+        "pause" => Command::Pause { node: line.node()? },
+        "resume" => Command::Resume { node: line.node()? },
+        "power-loss" => {
+            let node = line.node()?;
+            let keep = line.options(&["keep"], None)?.read("keep", kept)?;
+            Command::PowerLoss { node, keep }
+        }
+        "lose-disk" => Command::LoseDisk { node: line.node()? },
+        "lose-dir" => Command::LoseDir { node: line.node()?, dir: line.next(Expected::Directory)?.value() },
+        "cut" => {
+            let from = line.node()?;
+            let one_way = line.next_if(|word| word.text == "->").is_some();
+            Command::Cut { from, to: line.node()?, one_way }
+        }
+        "heal" => {
+            let is_all = line.words.as_slice().is_empty();
+            Command::Heal { between: if is_all { None } else { Some((line.node()?, line.node()?)) } }
+        }
+        "slow" => {
+            let (from, to) = (line.node()?, line.node()?);
+            let mut options = line.options(&["latency", "jitter", "loss"], None)?;
+            let latency = options.read("latency", Word::duration)?;
+            let latency = latency.ok_or_else(|| options.missing(Expected::Given("latency")))?;
+            let jitter = options.read("jitter", Word::duration)?.unwrap_or(0);
+            Command::Slow { from, to, latency, jitter, loss: options.read("loss", Word::fraction)? }
+        }
+        "fail" => Command::Fail { broker: line.next(Expected::Broker)?.broker()?, partition: line.partition()? },
+        "disk" => {
+            let node = line.node()?;
+            let mut options = line.options(&["latency"], None)?;
+            let latency = options.read("latency", Word::duration)?;
+            Command::Disk { node, latency: latency.ok_or_else(|| options.missing(Expected::Given("latency")))? }
+        }
+        "elect" => Command::Elect { election: line.choice(ELECTIONS)?, partition: line.partition()? },
+        "reassign" => match line.next_if(|word| word.text == "cancel") {
+            Some(_) => Command::Reassign { partition: line.partition()?, replicas: None },
+            None => {
+                let partition = line.partition()?;
+                Command::Reassign { partition, replicas: Some(line.next(Expected::Brokers)?.brokers()?) }
+            }
+        },
+        "after" => {
+            let delay = line.next(Expected::Duration)?.duration()?;
+            Command::After { delay, command: later(line)? }
+        }
+        "on" => on::on(line)?,
+        "delay" | "lose" => on::fault(word, request, line)?,
+        "wait" => match line.next_if(|word| word.text == "on") {
+            Some(_) => Command::WaitOn(on::awaited(line)?),
+            None => Command::Wait { duration: line.next(Expected::Duration)?.duration()? },
+        },
+        "describe" => Command::Describe(describe(line)?),
+        "promise" => Command::Promise(promise::promise(line)?),
+        "outside" => Command::Outside(outside::outside(line)?),
+        _ => return Err(unknown()),
+    };
+    line.end()?;
+    Ok(command)
+}
+
+/// How many commands of a line can wait for one another.
+const MOST_WAITS: usize = 8;
+
+/// A command that is given later, by itself.
+fn later(line: &mut Line) -> Parsed<Rc<Command>> {
+    let word = line.next(Expected::Delayed)?;
+    line.waits += 1;
+    if line.waits <= MOST_WAITS {
+        let command = command(&word, line)?;
+        if command.can_be_delayed() {
+            return Ok(Rc::new(command));
+        }
+    }
+    Err(word.error(Expected::Delayed))
+}
+
+fn cluster(line: &mut Line) -> Parsed<Command> {
+    let mut options = line.options(CLUSTER, Some(Scope::Broker))?;
+    let brokers = options.read("brokers", |word| word.number(1, MOST_BROKERS))?;
+    let brokers = brokers.ok_or_else(|| options.missing(Expected::Given("brokers")))? as i32;
+    let ids = options.read("ids", |word| {
+        let given = word.brokers()?;
+        let are_good = (1..given.len()).all(|at| !given[..at].contains(&given[at])) && given.iter().all(|id| (0..=MAX_BROKER).contains(id));
+        if are_good && given.len() as i32 == brokers { Ok(given) } else { Err(word.error(Expected::Ids(brokers))) }
+    })?;
+    Ok(Command::Cluster(NewCluster {
+        brokers,
+        ids: ids.unwrap_or_default(),
+        controllers: options.read("controllers", |word| word.number(1, 9))?.unwrap_or(1) as i32,
+        racks: options.take("racks").map(|racks| racks.names()).unwrap_or_default(),
+        profile: options.read("profile", |word| word.choice(PROFILES))?.unwrap_or_default(),
+        seed: options.read("seed", |word| word.number(0, i64::MAX))?.map(|seed| seed as u64),
+        elr: options.read("elr", |word| word.choice(SWITCH))?,
+        truncate: options.read("truncate", |word| word.choice(TRUNCATIONS))?.unwrap_or_default(),
+        start_ms: options.read("start", |word| word.number(0, LONGEST / 1_000))?,
+        latency: options.read("latency", Word::duration)?,
+        uneven: options.read("uneven", |word| word.choice(SWITCH))?.unwrap_or_default(),
+        configs: options.configs,
+    }))
+}
+
+fn describe(line: &mut Line) -> Parsed<Describe> {
+    let known = [("topic", 't'), ("log", 'l'), ("group", 'g'), ("brokers", 'b'), ("quorum", 'q'), ("records", 'r')];
+    Ok(match line.choice(&known)? {
+        't' => Describe::Topic(line.topic()?),
+        'l' => Describe::Log(line.partition()?),
+        'g' => Describe::Group(line.next(Expected::Group)?.value()),
+        'b' => Describe::Brokers,
+        'q' => Describe::Quorum,
+        _ => Describe::Records { all: line.next_if(|word| word.text == "all").is_some() },
+    })
+}
+
+fn send(line: &mut Line, counted: bool) -> Parsed<Send> {
+    let topic = line.topic()?;
+    let known: &[&str] = if counted { &["partition", "key", "value", "count"] } else { &["partition", "key", "value"] };
+    let mut options = line.options(known, None)?;
+    Ok(Send {
+        topic,
+        partition: options.read("partition", Word::int)?,
+        key: options.take("key").map(|key| key.value()),
+        value: options.take("value").map(|value| value.value()),
+        count: options.read("count", |word| word.number(1, MOST_RECORDS))?.map(|count| count as u32),
+    })
+}
+
+fn rate(line: &mut Line) -> Parsed<Command> {
+    let producer = line.client()?;
+    let topic = line.next(Expected::Topic)?;
+    // `off` alone ends the stream; with a rate after it, it is a topic's name.
+    if topic.text == "off" && line.words.as_slice().is_empty() {
+        return Ok(Command::RateOff { producer });
+    }
+    let rate = line.next(Expected::Rate)?.rate()?;
+    let rest: Vec<Word> = std::iter::once(topic).chain(line.words.by_ref()).collect();
+    line.words = rest.into_iter();
+    Ok(Command::Rate { producer, rate, send: send(line, false)? })
+}
+
+fn consumer(line: &mut Line) -> Parsed<Command> {
+    let consumer = line.client()?;
+    let mut options = line.options(&["topics", "assign", "group", "group.id", "process"], Some(Scope::Consumer))?;
+    let subscription = match (options.take("topics"), options.take("assign")) {
+        (Some(_), Some(assign)) => return Err(assign.error(Expected::Without("topics"))),
+        (Some(topics), None) => Subscription::Topics(topics.names()),
+        (None, Some(assign)) => {
+            let partitions = assign.names().iter().map(|name| partition(name)).collect::<Option<Vec<_>>>();
+            Subscription::Partitions(partitions.ok_or_else(|| assign.error(Expected::Partition))?)
+        }
+        (None, None) => return Err(options.missing(Expected::Given("topics"))),
+    };
+    // Both names mean the same.
+    let group = match (options.take("group"), options.take("group.id")) {
+        (Some(_), Some(id)) => return Err(id.error(Expected::Without("group"))),
+        (group, id) => group.or(id).map(|group| group.value()),
+    };
+    let process = options.take("process").map(|process| process.duration()).transpose()?;
+    Ok(Command::Consumer { consumer, subscription, group, process, configs: options.configs })
+}
+
+fn kept(word: &Word) -> Parsed<Vec<(TopicPartition, i64)>> {
+    let one = |item: &Rc<str>| {
+        let (name, records) = item.rsplit_once(':')?;
+        Some((partition(name)?, integer(records).filter(|n| *n >= 0)?))
+    };
+    word.names().iter().map(one).collect::<Option<_>>().ok_or_else(|| word.error(Expected::Kept))
+}

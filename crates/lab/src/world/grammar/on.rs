@@ -1,0 +1,111 @@
+//! Parses what a line waits for, and what happens to the request that it has waited for.
+
+use super::{COMMANDS, Expected, Line, Options, ParseError, Parsed, Word, later};
+use crate::kafka::config::nearest::nearest;
+use crate::kafka::errors::ErrorCode;
+use crate::kafka::fact::Fact;
+use crate::kafka::fault::errors_of;
+use crate::kafka::protocol::Api;
+use crate::world::command::{Call, Command, Fault, Occurrence, Part};
+use std::rc::Rc;
+use strum::VariantNames;
+
+pub(crate) const PARTS: &[(&str, Part)] = &[("request", Part::Request), ("response", Part::Response)];
+pub(crate) const ALWAYS: &str = "always";
+/// Changes of an ISR by the names of Kafka's metrics (`IsrShrinksPerSec`).
+const ISR_CHANGES: &[&str] = &["IsrShrink", "IsrExpand"];
+const OF_REQUEST: &[&str] = &["from", "to", "nth", "times"];
+const OF_FACT: &[&str] = &["from", "nth", "times"];
+const MOST: i64 = 1_000_000;
+
+/// Everything that can be waited for: requests, and facts.
+pub fn occurrences() -> impl Iterator<Item = &'static str> + Clone {
+    Api::awaitable().map(Api::name).chain(Fact::VARIANTS.iter().chain(ISR_CHANGES).copied())
+}
+
+/// Whether a word says what happens then, unless it stands in quotes.
+pub(crate) fn begins_act(word: &str) -> bool {
+    matches!(word, "off" | "error") || COMMANDS.iter().any(|(command, _)| *command == word)
+}
+
+/// `on Produce orders-0 nth=3 kill 1`, or `on off`.
+pub(super) fn on(line: &mut Line) -> Parsed<Command> {
+    if is_last(line, "off") {
+        line.words.next();
+        return Ok(Command::Off(None));
+    }
+    let (occurrence, mut options) = occurrence(line)?;
+    let times = options.read("times", |word| if word.text == ALWAYS { Ok(None) } else { Ok(Some(word.number(1, MOST)? as u32)) })?;
+    if is_last(line, "off") {
+        line.words.next();
+        return Ok(Command::Off(Some(occurrence)));
+    }
+    line.request = Api::awaitable_named(&occurrence.name);
+    let errors = line.request.map(errors_of).unwrap_or_default();
+    let command = match line.next_if(|word| word.text == "error" && !errors.is_empty()) {
+        Some(_) => {
+            let errors: Vec<(&str, ErrorCode)> = errors.iter().map(|error| (error.name(), *error)).collect();
+            Rc::new(Command::Fault { fault: Fault::Error(line.choice(&errors)?), call: None })
+        }
+        None => later(line)?,
+    };
+    Ok(Command::On { occurrence, times: times.unwrap_or(Some(1)), command })
+}
+
+/// What `wait on` waits for; `None` if nothing more is said.
+pub(super) fn awaited(line: &mut Line) -> Parsed<Option<Occurrence>> {
+    if line.words.as_slice().is_empty() {
+        return Ok(None);
+    }
+    let (occurrence, options) = occurrence(line)?;
+    match options.given.first() {
+        Some(times) => Err(times.error(Expected::End)),
+        None => Ok(Some(occurrence)),
+    }
+}
+
+fn is_last(line: &Line, text: &str) -> bool {
+    matches!(line.words.as_slice(), [word] if word.raw == text)
+}
+
+/// What is waited for, and the options that say something else.
+fn occurrence(line: &mut Line) -> Parsed<(Occurrence, Options)> {
+    let word = line.next(Expected::Occurrence)?;
+    let name = occurrences().find(|name| *name == word.text).ok_or_else(|| {
+        let nearest = nearest(&word.text, occurrences()).map(str::to_owned);
+        ParseError { nearest, ..word.error(Expected::Occurrence) }
+    })?;
+    let about = line.next_if(|word| word.raw.starts_with('"') || !begins_act(&word.text)).map(|word| word.value());
+    let count = line.words.as_slice().iter().take_while(|word| word.name.is_some()).count();
+    let given: Vec<Word> = line.words.by_ref().take(count).collect();
+    let end = line.words.as_slice().first().map_or(line.end, |word| word.column);
+    let mut given = Line { words: given.into_iter(), end, request: None, waits: 0 };
+    let known = if Api::awaitable_named(name).is_some() { OF_REQUEST } else { OF_FACT };
+    let mut options = given.options(known, None).map_err(|error| match error.expected {
+        Expected::Option(known) => ParseError { expected: Expected::Then(known), ..error },
+        _ => error,
+    })?;
+    let occurrence = Occurrence {
+        name: name.into(),
+        about,
+        from: options.read("from", Word::node)?,
+        to: options.read("to", Word::node)?,
+        nth: options.read("nth", |word| word.number(1, MOST))?.unwrap_or(1) as u32,
+    };
+    Ok((occurrence, options))
+}
+
+/// `delay request 2s`, or `lose response`: of the request that was waited for, or of one in hand, as `lose response p1 1`.
+pub(super) fn fault(word: &Word, request: Option<Api>, line: &mut Line) -> Parsed<Command> {
+    let part = line.choice(PARTS)?;
+    let fault = match word.text.as_str() {
+        "delay" => Fault::Delay(part, line.next(Expected::Duration)?.duration()?),
+        _ => Fault::Lose(part),
+    };
+    if request.is_some() && line.words.as_slice().is_empty() {
+        return Ok(Command::Fault { fault, call: None });
+    }
+    let (client, server) = (line.node()?, line.node()?);
+    let nth = line.options(&["nth"], None)?.read("nth", |word| word.number(1, MOST))?.unwrap_or(1) as u32;
+    Ok(Command::Fault { fault, call: Some(Call { client, server, nth }) })
+}

@@ -1,0 +1,60 @@
+//! Parses what programs outside of the simulation did, as a server recorded it.
+//!
+//! A request stands in its line as `postcard` in base64, so old recordings open as long as the types of `kafka::protocol` keep their shape.
+
+use super::{Expected, Line, Parsed, Word, is_client};
+use crate::kafka::protocol::{AdminRequest, Request};
+use crate::world::command::{Library, Outside};
+use base64::Engine;
+use base64::engine::general_purpose::{GeneralPurpose, URL_SAFE_NO_PAD};
+use std::rc::Rc;
+
+/// How a line writes the bytes of a request.
+pub(in crate::world) const REQUEST: GeneralPurpose = URL_SAFE_NO_PAD;
+
+/// The name under which commands know a client that calls itself so.
+pub(in crate::world) fn client_name(text: &str) -> String {
+    let name: String = text.chars().map(|c| if c.is_alphanumeric() || "._-".contains(c) { c } else { '_' }).collect();
+    match name.as_str() {
+        "" => "client".into(),
+        name if is_client(name) => name.into(),
+        name => format!("client-{name}"),
+    }
+}
+
+pub(super) fn outside(line: &mut Line) -> Parsed<Outside> {
+    let connection = line.next(Expected::Number(0, i64::MAX))?.number(0, i64::MAX)? as u64;
+    Ok(match line.choice(&[("connect", 'c'), ("request", 'r'), ("close", 'x')])? {
+        'c' => {
+            let client = line.next(Expected::Client)?.value();
+            let broker = line.next(Expected::Broker)?.broker()?;
+            let mut word = || line.next_if(|_| true).map(|word| word.value());
+            let library = word().map(|name| Library { name, version: word().unwrap_or_default() });
+            Outside::Connect { connection, client, broker, library }
+        }
+        'r' => {
+            let call = line.next(Expected::Number(i32::MIN.into(), i32::MAX.into()))?.int()?;
+            let (name, data) = (line.next(Expected::Request)?, line.next(Expected::Request)?);
+            Outside::Request { connection, call, request: request(&name, &data)? }
+        }
+        _ => Outside::Close { connection },
+    })
+}
+
+/// The request that a server recorded.
+fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
+    let bytes = REQUEST.decode(&data.text).ok().filter(|bytes| !is_nested(bytes));
+    let request: Option<Request> = bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok());
+    request
+        .filter(|request| request.is_from_client() && request.api().name() == name.text)
+        .map(Rc::new)
+        .ok_or_else(|| data.error(Expected::Request))
+}
+
+/// Whether somebody wrapped a request more than once, which could go on until the stack is full.
+fn is_nested(bytes: &[u8]) -> bool {
+    let wrapped = |request| AdminRequest::Validate(Box::new(request));
+    let twice = Request::Admin(wrapped(wrapped(AdminRequest::DeleteTopics(Vec::new()))));
+    // A byte for each of the three.
+    postcard::to_allocvec(&twice).is_ok_and(|twice| bytes.starts_with(&twice[..3]))
+}

@@ -1,0 +1,280 @@
+//! The world: a cluster, and those who observe it. Commands go in, facts come out.
+
+pub mod account;
+mod answers;
+pub mod canon;
+pub mod check;
+pub mod cluster;
+pub mod command;
+pub mod describe;
+pub mod error;
+pub mod fate;
+pub mod grammar;
+mod later;
+pub mod paste;
+pub mod print;
+pub mod promise;
+pub mod script;
+pub mod shell_scripts;
+pub mod store;
+pub mod trace;
+
+use crate::kafka::broker::Broker;
+use crate::kafka::protocol::Request;
+use crate::kafka::record::RecordId;
+use crate::sim::{Micros, NodeId, Origin};
+use answers::{Answers, Pending};
+use cluster::apply::{CommandId, Refusal};
+pub use cluster::{
+    ADMIN, Answered, ClientNode, Cluster, ConsumerNode, FIRST_CLIENT, FIRST_CONTROLLER, InHand, OutsideNode, ProducerNode, Reply,
+    ShareNode, Trouble, Write, apply,
+};
+use command::Command;
+use fate::{Answer, RecordLedger, Sent};
+use later::{Due, Later};
+use std::ops::Deref;
+use std::rc::Rc;
+use store::Unreadable;
+use trace::Entry;
+
+/// A cluster with its observers. They hear each fact before the next node acts, and change nothing in the cluster: commands do.
+#[derive(Clone, Debug)]
+pub struct World {
+    pub cluster: Cluster,
+    /// What became of every record.
+    pub ledger: RecordLedger,
+    /// Who waits for which command.
+    answers: Answers,
+    /// What is to be done later.
+    later: Later,
+    /// Facts not drained yet, oldest first.
+    pub facts: Vec<Entry>,
+    /// Reads the text of the command `world`. It is a pointer so that the linker can drop the readers of all state, a tenth of the code, from a
+    /// program that only uses [`World::without_loader`].
+    load: fn(&str) -> Result<World, Unreadable>,
+}
+
+impl Default for World {
+    fn default() -> World {
+        World::with_loader(World::stored)
+    }
+}
+
+impl Deref for World {
+    type Target = Cluster;
+
+    fn deref(&self) -> &Cluster {
+        &self.cluster
+    }
+}
+
+impl World {
+    /// A world before its first command.
+    pub fn new() -> World {
+        World::default()
+    }
+
+    /// The same, but it refuses the command `world`.
+    pub fn without_loader() -> World {
+        World::with_loader(|_| Err(Unreadable::Version))
+    }
+
+    /// This world before its first command.
+    pub fn blank(&self) -> World {
+        World::with_loader(self.load)
+    }
+
+    fn with_loader(load: fn(&str) -> Result<World, Unreadable>) -> World {
+        let (cluster, ledger, answers, later, facts) = Default::default();
+        World { cluster, ledger, answers, later, facts, load }
+    }
+
+    /// Applies a command, or refuses it and stays as it is. An answer may take simulated time: poll [`World::take_answer`].
+    pub fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal> {
+        let is_first = matches!(command, Command::Cluster(_) | Command::World(_));
+        if is_first == self.created.is_some() {
+            return Err(Refusal::ClusterFirst);
+        }
+        // What comes from outside is never refused. Another command may change something before it is, so it is tried on a copy.
+        if let Command::Outside(_) = command {
+            return self.accept(command);
+        }
+        let mut world = self.clone();
+        let id = world.accept(command)?;
+        *self = world;
+        Ok(id)
+    }
+
+    /// Applies a command that may be refused half done.
+    fn accept(&mut self, command: &Command) -> Result<CommandId, Refusal> {
+        if let Command::World(text) = command {
+            *self = (self.load)(text).map_err(Refusal::World)?;
+            // The commands after it have the numbers that they had.
+            return Ok(CommandId(0));
+        }
+        self.cluster.replies.clear();
+        let id = self.answers.next_id();
+        let pending = self.give(id, command)?;
+        let answer = if pending.is_none() { self.answer(command) } else { Vec::new() };
+        self.answers.accept(id, pending, answer, &mut self.cluster);
+        self.settle();
+        Ok(CommandId(id))
+    }
+
+    /// Gives a command to whoever carries it out, and says what it waits for.
+    fn give(&mut self, id: u64, command: &Command) -> Result<Option<Pending>, Refusal> {
+        self.cluster.attribute_to(id);
+        match command {
+            Command::After { delay, .. } => self.later.after(id, *delay, command, &mut self.cluster),
+            Command::On { occurrence, times, .. } => self.later.on(id, occurrence, *times, command, &self.cluster)?,
+            Command::Off(occurrence) => self.later.off(occurrence.as_ref()),
+            Command::WaitOn(None) => return Ok(Some(Pending::Later { ids: self.later.unfinished() })),
+            Command::WaitOn(Some(occurrence)) => {
+                self.later.on(id, occurrence, Some(1), command, &self.cluster)?;
+                return Ok(Some(Pending::Later { ids: vec![id] }));
+            }
+            _ => return self.answers.give(command, &mut self.cluster),
+        }
+        Ok(None)
+    }
+
+    /// What a command that waits for nothing prints.
+    fn answer(&mut self, command: &Command) -> Vec<String> {
+        match command {
+            Command::Describe(what) => describe::describe(self, what),
+            Command::Read { consumer } => match self.client(consumer) {
+                Some(node) => describe::read(&mut self.cluster, node),
+                None => Vec::new(),
+            },
+            _ => Vec::new(),
+        }
+    }
+
+    /// The lines `on` that have waited in vain until now.
+    pub fn waits_in_vain(&self) -> impl Iterator<Item = &Rc<Command>> {
+        self.later.in_vain()
+    }
+
+    /// Takes a command's answer, once there is one; empty if the command prints nothing.
+    pub fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>> {
+        self.answers.take(id)
+    }
+
+    /// Takes what programs outside are told by the last step or command. The next one forgets it, since a replay tells nobody.
+    pub fn take_replies(&mut self) -> Vec<Reply> {
+        std::mem::take(&mut self.cluster.replies)
+    }
+
+    /// How many commands have no answer yet.
+    pub fn waiting(&self) -> usize {
+        self.answers.waiting()
+    }
+
+    /// Handles the next event; returns false if the queue is empty.
+    pub fn step(&mut self) -> bool {
+        let Some(event) = self.cluster.handle_next() else { return false };
+        if let cluster::Event::Alarm { origin: Origin::Command(id) } = event {
+            self.later.wake(id, self.cluster.now);
+        }
+        self.settle();
+        true
+    }
+
+    /// Lets the cluster hand out its messages, then finishes the commands that have what they waited for.
+    fn settle(&mut self) {
+        self.observed(Cluster::tell);
+        loop {
+            self.do_what_is_due();
+            if !self.observed(Cluster::hand_out) {
+                break;
+            }
+        }
+        if self.waiting() > 0 {
+            self.answers.check(&mut self.cluster, &self.later);
+            self.observed(Cluster::tell);
+        }
+    }
+
+    /// Gives the commands that have waited for this. If one is no longer possible, nothing happens: somebody was faster.
+    fn do_what_is_due(&mut self) {
+        while let Some(Due { id, command, request }) = self.later.next(&self.cluster) {
+            if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
+                self.cluster.attribute_to(id);
+                self.cluster.inject(request, *fault);
+            } else {
+                // Nobody waits for its answer.
+                _ = self.give(id, &command);
+                self.cluster.forget_undeliverable();
+            }
+            self.observed(Cluster::tell);
+        }
+    }
+
+    /// Tells the observers what happens meanwhile.
+    fn observed<T>(&mut self, act: impl FnOnce(&mut Cluster, &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> T) -> T {
+        let World { cluster, ledger, answers, later, facts, .. } = self;
+        act(cluster, &mut |cluster, entries| {
+            for entry in entries.iter() {
+                ledger.hear(cluster, entry);
+                answers.hear(&entry.fact);
+                later.hear(cluster, entry);
+            }
+            // Mostly the earlier ones have been taken, and nothing has to be copied.
+            if facts.is_empty() { std::mem::swap(facts, entries) } else { facts.append(entries) }
+        })
+    }
+
+    /// Handles the next event and returns `true` if one is due by `at`. Otherwise sets the clock to `at`.
+    pub fn step_until(&mut self, at: Micros) -> bool {
+        if self.next_at().is_some_and(|next| next <= at) {
+            return self.step();
+        }
+        self.idle_to(at);
+        false
+    }
+
+    /// Handles all events up to `at`, and sets the clock to it.
+    pub fn advance_to(&mut self, at: Micros) {
+        while self.step_until(at) {}
+    }
+
+    /// Sets the clock to `at`, before which nothing is due.
+    pub fn idle_to(&mut self, at: Micros) {
+        self.cluster.idle_to(at);
+    }
+
+    /// Lets messages take other times from here on, as in another run.
+    pub fn change_chance(&mut self, number: u64) {
+        self.cluster.change_chance(number);
+    }
+
+    /// Takes the facts added since the last call.
+    pub fn drain_facts(&mut self) -> Vec<Entry> {
+        std::mem::take(&mut self.facts)
+    }
+
+    /// Whether a record was sent by `send`, and not by a steady stream.
+    pub fn is_by_hand(&self, record: RecordId) -> bool {
+        self.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.has_sent(record)) && self.answers.has_sent(record)
+    }
+
+    /// Whether a record that was sent with acks=0 has come to nothing: the present leader doesn't have it, and no request carries it. Its producer
+    /// never hears of that.
+    pub fn is_gone(&self, sent: &Sent) -> bool {
+        if sent.answer != Answer::Unasked {
+            return false;
+        }
+        if let Some(position) = sent.appended {
+            return self.ledger.fate(&sent.partition, position).lost;
+        }
+        let carries = |request: &Request| match request {
+            Request::Produce { batches, .. } => {
+                batches.iter().any(|(_, batch)| batch.records.simulated().iter().any(|(_, record)| record.id == Some(sent.record)))
+            }
+            _ => false,
+        };
+        // A slow disk keeps requests waiting.
+        let is_slow = |broker: &Broker| broker.disk.latency > 0 && self.is_up(NodeId(broker.id));
+        !self.messages().any(|(_, request, answer)| answer.is_none() && carries(request)) && !self.brokers.values().any(is_slow)
+    }
+}

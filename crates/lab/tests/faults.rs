@@ -1,0 +1,349 @@
+//! Faults exactly when a test needs them: `on` waits for a request or an event, and then something happens.
+//!
+//! Why: a test that kills a broker "after two seconds" fails once in a hundred runs for another reason than the one it was written for.
+
+use crate::stock_clients::{ASK, Server, partition, produce};
+use kafka_lab::kafka::errors::ErrorCode;
+use kafka_lab::kafka::fact::Fact;
+use kafka_lab::kafka::fault::errors_of;
+use kafka_lab::kafka::log::Log;
+use kafka_lab::kafka::protocol::Api;
+use kafka_lab::kafka::protocol::Response;
+use kafka_lab::lab::link;
+use kafka_lab::lab::player::Player;
+use kafka_lab::lab::runner::{Outcome, run};
+use kafka_lab::lab::why::{Question, What, why};
+use kafka_lab::sim::{MILLISECOND, SECOND};
+use kafka_lab::world::command::Command;
+use kafka_lab::world::{Reply, canon};
+use std::collections::BTreeSet;
+
+/// A cluster whose partition `orders-0` broker 1 leads, with a producer.
+const SCENE: &str = "cluster brokers=3 seed=3\ntopic orders replicas=1,2,3/2,3,1 min.insync.replicas=2\nproducer p1\n";
+
+/// Runs lines after the scene, each with its answer on one line.
+fn played(lines: &str) -> (Outcome, String) {
+    let outcome = run(&format!("{SCENE}{lines}"));
+    assert_eq!(outcome.stopped, None, "{lines}");
+    let answers = outcome.answers.iter().skip(SCENE.lines().count()).filter(|answer| !answer.is_empty());
+    let answers: Vec<String> = answers.map(|answer| answer.join(" ")).collect();
+    (outcome, answers.join(" | "))
+}
+
+/// How often a fact of this name happened.
+fn count(outcome: &Outcome, name: &str) -> usize {
+    outcome.facts.iter().filter(|entry| <&str>::from(&entry.fact) == name).count()
+}
+
+// Why: this is the whole point. The third record is never stored, because the broker died before it could handle the request.
+#[test]
+fn a_command_is_given_exactly_when_a_request_arrives() {
+    let (outcome, answers) = played(
+        "on Produce orders-0 nth=3 kill 1
+         produce p1 orders partition=0 value=a count=4
+         describe log orders-0",
+    );
+    assert!(answers.contains("orders-0@0 orders-0@1 orders-0@2 orders-0@3"), "{answers}");
+    assert!(answers.contains("1 [down] start=0 end=2 epochs=0:0 | 0e0 -=a0 · 1e0 -=a1"), "{answers}");
+    assert_eq!(count(&outcome, "Killed"), 1);
+}
+
+#[test]
+fn events_are_waited_for_by_what_they_are_about() {
+    let (outcome, _) = played(
+        "topic other replicas=1,2,3
+         on LeaderElected other-0 disk 2 latency=5ms
+         on IsrShrink orders-0 config orders retention.ms=60000
+         on BrokerFenced 1 after 5s start 1
+         kill 1
+         wait on BrokerUnfenced 1",
+    );
+    let at = |name: &str| outcome.facts.iter().find(|entry| <&str>::from(&entry.fact) == name).map(|entry| entry.at);
+    let (fenced, started) = (at("BrokerFenced").expect("fenced"), outcome.facts.iter().rfind(|entry| entry.fact == Fact::Started));
+    assert_eq!(started.map(|entry| entry.at - fenced), Some(5 * SECOND));
+    let elected =
+        outcome.facts.iter().find(|entry| matches!(&entry.fact, Fact::LeaderElected { partition, .. } if *partition.topic == *"other"));
+    assert_eq!(elected.map(|entry| entry.at), at("DiskSlowed"));
+    assert!(at("ConfigChanged").is_some(), "the ISR has shrunk");
+}
+
+// Why: brokers that answer with an error don't do the work, and the producer sends the record again by itself.
+#[test]
+fn an_error_stands_in_the_answer_and_nothing_is_done() {
+    let (outcome, answers) = played(
+        "on Produce orders-0 times=2 error NOT_ENOUGH_REPLICAS
+         produce p1 orders partition=0 value=a
+         on Produce orders-0 error TOPIC_AUTHORIZATION_FAILED
+         produce p1 orders partition=0 value=b
+         produce p1 orders partition=0 value=c
+         describe log orders-0",
+    );
+    assert!(answers.starts_with("orders-0@0 | TOPIC_AUTHORIZATION_FAILED | orders-0@1 | "), "{answers}");
+    assert!(answers.contains("2 start=0 end=2 epochs=0:0 | 0e0 -=a · 1e0 -=c"), "{answers}");
+    assert_eq!((count(&outcome, "FaultInjected"), count(&outcome, "BatchRetried")), (3, 2));
+}
+
+// Why: this is how a record comes to be stored twice in life. An idempotent producer prevents it, and others can't.
+#[test]
+fn a_lost_response_makes_a_client_send_again() {
+    let lost = "on Produce orders-0 lose response\nproduce PRODUCER orders partition=0 value=a\ndescribe log orders-0";
+    let (outcome, answers) = played(&lost.replace("PRODUCER", "p1"));
+    assert!(answers.contains("2 start=0 end=1 epochs=0:0 | 0e0 -=a"), "{answers}");
+    assert_eq!(count(&outcome, "DuplicateFound"), 1);
+    let (outcome, answers) = played(&format!("producer p2 enable.idempotence=false\n{}", lost.replace("PRODUCER", "p2")));
+    assert!(answers.contains("0e0 -=a · 1e0 -=a"), "{answers}");
+    assert_eq!(count(&outcome, "DuplicateFound"), 0);
+    let (_, answers) = played(&lost.replace("PRODUCER", "p1").replace("response", "request"));
+    assert!(answers.contains("2 start=0 end=1 epochs=0:0 | 0e0 -=a"), "{answers}");
+}
+
+// Why: what comes late meets another cluster: here the producer has given up waiting, and the record is stored all the same.
+#[test]
+fn messages_come_late() {
+    let late = |part: &str| {
+        let (outcome, _) = played(&format!(
+            "produce p1 orders partition=0 value=first
+             on Produce orders-0 delay {part} 2s
+             produce p1 orders partition=0 value=a"
+        ));
+        let at = |name: &str| outcome.facts.iter().rfind(|entry| <&str>::from(&entry.fact) == name).expect(name).at;
+        let sent = at("RecordSent");
+        (at("Appended") - sent, at("RecordAcknowledged") - sent)
+    };
+    let (appended, acknowledged) = late("request");
+    assert!(appended >= 2 * SECOND && acknowledged < appended + 20 * MILLISECOND);
+    let (appended, acknowledged) = late("response");
+    assert!(appended < 20 * MILLISECOND && (2 * SECOND..2 * SECOND + 20 * MILLISECOND).contains(&acknowledged));
+}
+
+// Why: consumers fetch in sessions whose later requests don't name their partitions, and followers fetch with the same API.
+#[test]
+fn the_fetches_of_one_client_can_be_met() {
+    let (outcome, answers) = played(
+        "consumer c1 topics=orders group=g auto.offset.reset=earliest
+         consumer c2 topics=orders group=h auto.offset.reset=earliest
+         wait 6s
+         on Fetch orders-0 from=c1 times=always lose request
+         wait 1s
+         produce p1 orders partition=0 value=a
+         wait 3s
+         read c1
+         read c2
+         on Fetch orders-0 from=c1 off
+         wait 3s
+         read c1",
+    );
+    assert_eq!(answers, "orders-0@0 | nothing | orders-0@0 -=a | orders-0@0 -=a");
+    let clients =
+        outcome.facts.iter().filter_map(|entry| if let Fact::FaultInjected { client, .. } = entry.fact { Some(client) } else { None });
+    assert_eq!(clients.collect::<BTreeSet<_>>().len(), 1, "followers fetch on");
+}
+
+#[test]
+fn a_groups_commit_can_be_met() {
+    let (outcome, answers) = played(
+        "consumer c1 topics=orders group=g enable.auto.commit=false
+         wait 6s
+         on OffsetCommit g error UNKNOWN_MEMBER_ID
+         on OffsetCommit other error UNKNOWN_MEMBER_ID
+         commit c1
+         wait 6s
+         commit c1",
+    );
+    assert_eq!((count(&outcome, "FaultInjected"), answers.contains("CommitFailedException")), (1, true), "{answers}");
+}
+
+// Why: the connection breaks in the message's place, and the producer sends the record again.
+#[test]
+fn messages_in_hand_can_be_lost_and_delayed() {
+    for (line, is_duplicate) in
+        [("lose request", false), ("lose response", true), ("delay request 1s", false), ("delay response 1s", false)]
+    {
+        let (outcome, answers) = played(&format!(
+            "produce p1 orders partition=0 value=first
+             send p1 orders partition=0 value=a
+             wait 6ms
+             {line} p1 broker-1
+             await p1
+             describe log orders-0"
+        ));
+        assert!(
+            answers.starts_with("orders-0@0 | orders-0@1 | ") && answers.contains("0e0 -=first · 1e0 -=a\n".trim()),
+            "{line}: {answers}"
+        );
+        assert_eq!(count(&outcome, "DuplicateFound") == 1, is_duplicate, "{line}");
+        let late = outcome.facts.iter().rfind(|entry| matches!(entry.fact, Fact::RecordAcknowledged { .. })).expect("an ack");
+        if let Fact::RecordAcknowledged { sent_at, .. } = late.fact {
+            assert_eq!(late.at - sent_at >= SECOND, line.starts_with("delay"), "{line}");
+        }
+    }
+    let refused = run(&format!("{SCENE}lose request p1 1")).stopped.expect("nothing is on its way").cause.to_string();
+    assert!(refused.contains("No request from \"p1\" is on its way to broker-1."), "{refused}");
+}
+
+// Why: the page offers these for the message that somebody has selected, among others like it.
+#[test]
+fn a_selected_message_has_its_commands() {
+    let (outcome, _) = played("produce p1 orders partition=0 value=a\nsend p1 orders partition=0 value=b\nwait 6ms");
+    let world = outcome.world;
+    let (flight, ..) = world.messages().find(|(_, request, _)| request.api() == Api::Produce).expect("a request in flight");
+    let in_hand = world.in_hand(flight.id).expect("commands");
+    let duplicate = in_hand.duplicate.expect("it gets a response").to_string();
+    assert_eq!(
+        [in_hand.lose.to_string(), in_hand.delay.to_string(), duplicate],
+        ["lose request p1 1", "delay request 1s p1 1", "lose response p1 1"]
+    );
+}
+
+// Why: lines that cause each other's occurrences must not stop time.
+#[test]
+fn no_lines_can_stop_time() {
+    let (outcome, _) = played(
+        "on Killed 2 times=always start 2
+         on Started 2 times=always kill 2
+         producer p0 acks=0
+         on RecordAcknowledged orders times=always send p0 orders
+         produce p0 orders
+         kill 2
+         wait 1s",
+    );
+    assert!(outcome.world.step > 0);
+}
+
+// Why: a test in any language arms a fault, lets its application run into it, looks at it, and lets the cluster go on.
+#[test]
+fn a_test_can_pause_the_cluster_at_an_exact_point() {
+    let mut server = Server::new();
+    server.connect(1, "checkout", 1);
+    server.give("on Produce orders-0 nth=2 pause 1");
+    server.give("wait on");
+    let waiting = server.world.waiting();
+    server.request(1, 1, produce(1, &["a"]));
+    server.run(SECOND);
+    assert_eq!((server.told().as_str(), server.world.waiting()), ("1:1", waiting));
+    server.request(1, 2, produce(1, &["b"]));
+    server.run(SECOND);
+    assert_eq!((server.told().as_str(), server.world.waiting()), ("", waiting - 1), "it stands still, and who waits for that hears of it");
+    server.give("resume 1");
+    server.run(SECOND);
+    assert_eq!(server.told(), "1:2");
+}
+
+// Why: stock clients decide what to do by the error, the silence or the closed connection that they get.
+#[test]
+fn clients_from_outside_meet_the_same_faults() {
+    let mut server = Server::new();
+    for (connection, line) in (1..).zip([
+        "on Produce orders from=checkout error NOT_LEADER_OR_FOLLOWER",
+        "on Produce orders from=checkout lose request",
+        "on Produce orders from=checkout lose response",
+        "on Produce orders from=checkout delay response 2s",
+        "on Produce orders from=checkout delay request 2s",
+    ]) {
+        server.connect(connection, "checkout", 1);
+        server.connect(connection + 100, "billing", 1);
+        server.give(line);
+        let stored = |server: &Server| server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).map(Log::end_offset);
+        let before = stored(&server);
+        server.request(connection + 100, 1, ASK);
+        server.request(connection, 1, produce(1, &["a"]));
+        server.run(SECOND);
+        let error = server.replies.iter().find_map(|reply| match reply {
+            Reply::Response { response: Response::Produce(produced), .. } => Some(produced[0].error),
+            _ => None,
+        });
+        let told = server.told();
+        let now = format!("{}:1 ", connection + 100);
+        let (expected, is_stored) = match connection {
+            1 => (format!("{now}1:1"), false),
+            2 => (format!("{now}2:closed"), false),
+            3 => (format!("{now}3:closed"), true),
+            _ => (now.trim().to_owned(), connection == 4),
+        };
+        assert_eq!((told, stored(&server) > before), (expected, is_stored), "{line}");
+        assert_eq!(error, (connection == 1).then_some(ErrorCode::NotLeaderOrFollower));
+        server.run(2 * SECOND);
+        let later = if connection > 3 { format!("{connection}:1") } else { String::new() };
+        assert_eq!(server.told(), later, "{line}");
+    }
+    assert_eq!(server.replay().state_hash(), server.world.state_hash(), "its recording leads to the same cluster");
+}
+
+// Why: a paused process can't refuse anything, and what waited for it is refused once it goes on.
+#[test]
+fn a_paused_broker_refuses_later() {
+    let mut server = Server::new();
+    server.connect(1, "checkout", 1);
+    server.give("pause 1");
+    server.give("on Produce orders error MESSAGE_TOO_LARGE");
+    server.request(1, 1, produce(1, &["a"]));
+    server.run(SECOND);
+    assert_eq!(server.told(), "");
+    server.give("resume 1");
+    server.run(SECOND);
+    let [Reply::Response { response: Response::Produce(produced), .. }] = &server.replies[..] else { panic!("{:?}", server.replies) };
+    assert_eq!(produced[0].error, ErrorCode::MessageTooLarge);
+}
+
+// Why: whoever meets an error has to learn that somebody asked for it, and by which line.
+#[test]
+fn why_leads_to_the_line() {
+    let line = "on Produce orders-0 error INVALID_RECORD";
+    let player = Player::open(&format!("{SCENE}{line}\nproduce p1 orders partition=0 value=a")).expect("a run");
+    let (failed, _) = player.lab.facts().since(0).find(|(_, entry)| matches!(entry.fact, Fact::RecordFailed { .. })).expect("a failure");
+    let told: Vec<String> = why(&player.lab, &Question::Fact(failed))
+        .iter()
+        .map(|moment| match &moment.what {
+            What::Command(command) => command.to_string(),
+            What::Fact(entry) => canon::fact(player.lab.world(), &entry.fact),
+            other => format!("{other:?}"),
+        })
+        .collect();
+    assert_eq!(told[0], line);
+    assert!(told.iter().any(|told| told == "FaultInjected error INVALID_RECORD api=Produce client=p1"), "{told:?}");
+}
+
+// Why: a link that somebody shares has to show what its sender saw.
+#[test]
+fn a_run_with_faults_replays_from_its_text_and_its_link() {
+    let lines = "on Produce orders-0 nth=2 lose response
+                 on LeaderElected orders-0 delay request 3s p1 2
+                 on IsrShrink orders-0 times=always after 300ms start 1
+                 rate p1 orders 20/s
+                 after 1s kill 1
+                 wait 20s";
+    let player = Player::open(&format!("{SCENE}{lines}")).expect("a run");
+    let text = player.lab.scenario();
+    let again = run(&text);
+    assert_eq!(again.stopped, None);
+    let state = player.lab.world().state_hash();
+    assert_eq!(again.world.state_hash(), state);
+    let opened = link::open(&link::link(&player.lab, "", "")).expect("a link");
+    assert_eq!((opened.ends_as_linked, opened.player.lab.world().state_hash()), (true, state));
+    let mut back = player.clone();
+    back.lab.seek(player.lab.now() - 15 * SECOND);
+    back.lab.seek_place(player.lab.place());
+    assert_eq!(back.lab.world().state_hash(), state, "a snapshot knows what still waits");
+}
+
+// Why: a request that has no name here can't be waited for, and an error that a client can't get proves nothing.
+#[test]
+fn every_request_can_be_waited_for() {
+    let outcome = run(&format!(
+        "{SCENE}consumer c1 topics=orders group=g\nconsumer c2 topics=orders group=h group.protocol=consumer\nshare s1 topics=orders group=s
+         producer tx transactional.id=tx\nbegin tx\nproduce tx orders\nwait 8s\noffsets tx c1\ncommit tx\nkill 3001\nstart 3001\nwait 5s"
+    ));
+    assert_eq!(outcome.stopped, None);
+    let mut world = outcome.world;
+    let mut names = BTreeSet::new();
+    for _ in 0..20_000 {
+        world.step();
+        names.extend(world.messages().map(|(_, request, _)| request.api().name()));
+    }
+    assert!(names.len() >= 6 && names.iter().all(|name| Api::awaitable_named(name).is_some()), "{names:?}");
+    for api in Api::awaitable() {
+        for error in errors_of(api) {
+            assert!(Command::parse(&format!("on {api} error {error}")).is_ok(), "{api} {error}");
+        }
+    }
+}

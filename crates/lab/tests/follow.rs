@@ -1,0 +1,183 @@
+//! Following a run that another program records, as the page follows the cluster of `kafka-playground serve`.
+
+use kafka_lab::lab::Lab;
+use kafka_lab::lab::player::Player;
+use kafka_lab::sim::{EPOCH, MILLISECOND, Micros, SECOND};
+use kafka_lab::world::World;
+use kafka_lab::world::command::{Command, Outside};
+use kafka_lab::world::script::Script;
+
+/// A run of stock clients whose leader is cut off.
+const RUN: &str = include_str!("../../../tests/clients/cut-off.txt");
+
+/// What a server tells of a run: its scenario so far, then what is new after so many steps each time.
+struct Stream {
+    begin: String,
+    more: Vec<String>,
+    /// Where it is in the end.
+    world: World,
+}
+
+impl Stream {
+    fn of(run: &str, steps: u64) -> Stream {
+        let script = Script::parse(run).expect("a recording");
+        let set_up: String = script.steps[..script.opening()].iter().map(|step| format!("{}\n", step.command)).collect();
+        let mut world = Player::open(&set_up).expect("a cluster").lab.world().clone();
+        let begin = format!("{set_up}{}\n", world.when());
+        let (mut more, mut lines) = (Vec::new(), String::new());
+        let rest = script.steps.iter().skip(script.opening()).map(|step| (step.when, Some(&step.command)));
+        for (when, command) in rest.chain([(script.end, None)]) {
+            let when = when.expect("an instant");
+            while world.is_due_before(when) {
+                world.step();
+                if world.step.is_multiple_of(steps) {
+                    more.push(format!("{lines}{}\n", world.when()));
+                    lines.clear();
+                }
+            }
+            world.idle_to(when.at);
+            if let Some(command) = command {
+                lines += &format!("{} {}\n", world.when(), world.recorded(command));
+                world.apply(command).expect("a command that was accepted");
+            }
+        }
+        more.push(format!("{lines}{}\n", world.when()));
+        Stream { begin, more, world }
+    }
+}
+
+fn follow(stream: &Stream) -> Player {
+    Player::follow(&stream.begin).expect("a scenario")
+}
+
+fn is_the_same(lab: &Lab, recorded: &Lab) {
+    assert!(lab.all_facts() == recorded.all_facts(), "{} facts, not {}", lab.all_facts().len(), recorded.all_facts().len());
+    assert_eq!(lab.end().state_hash(), recorded.end().state_hash());
+    assert_eq!(lab.scenario(), recorded.scenario());
+}
+
+#[test]
+fn a_followed_run_is_the_recorded_one_wherever_the_playhead_stands() {
+    // Why: the page shows somebody's real application. Whatever it says of it must have happened, also while the person looks back.
+    let recorded = Player::open(RUN).expect("a recording").lab;
+    let stream = Stream::of(RUN, 40);
+    assert!(stream.more.len() > 10, "{} pieces", stream.more.len());
+    let moves: [fn(&mut Player, usize); 4] = [
+        |_, _| {},
+        |player, _| player.playing = false,
+        |player, piece| player.lab.seek(EPOCH + piece as Micros * 97 * MILLISECOND),
+        |player, _| {
+            player.lab.step_back();
+            player.frame(20 * MILLISECOND, 1_000_000);
+        },
+    ];
+    for go in moves {
+        let mut player = follow(&stream);
+        for (piece, lines) in stream.more.iter().enumerate() {
+            player.lab.hear(lines);
+            // Some pieces take longer than a frame.
+            player.catch_up(30);
+            go(&mut player, piece);
+        }
+        player.catch_up(usize::MAX);
+        is_the_same(&player.lab, &recorded);
+        let at = player.lab.now();
+        player.lab.seek(EPOCH + 3 * SECOND);
+        player.lab.seek(at);
+        is_the_same(&player.lab, &recorded);
+    }
+}
+
+#[test]
+fn the_playhead_stays_at_the_end_or_in_the_past() {
+    // Why: live means now, and whoever looks at a moment of the past wants to go on looking at it.
+    let stream = Stream::of(RUN, 40);
+    let mut player = follow(&stream);
+    let (first, rest) = stream.more.split_at(stream.more.len() / 2);
+    let catch_up = |player: &mut Player, more: &[String]| {
+        for lines in more {
+            player.lab.hear(lines);
+            player.catch_up(usize::MAX);
+        }
+    };
+    catch_up(&mut player, first);
+    assert!(player.is_live());
+    assert_eq!(player.lab.now(), player.lab.end_at());
+    player.playing = false;
+    let (at, facts) = (player.lab.now(), player.lab.happened());
+    catch_up(&mut player, rest);
+    assert_eq!((player.lab.now(), player.lab.happened()), (at, facts));
+    assert!(player.lab.is_in_past() && player.lab.all_facts().len() > facts, "what came since is known");
+    // Time that runs from here ends where the other program has come.
+    player.playing = true;
+    for _ in 0..200 {
+        player.frame(SECOND / 10, 10_000_000);
+    }
+    assert!(player.is_live());
+    assert_eq!(player.lab.now(), stream.world.now);
+    assert!(!player.lab.step(), "what comes next is up to the other program");
+    assert_eq!(player.lab.world().state_hash(), stream.world.state_hash());
+}
+
+#[test]
+fn another_state_is_noticed() {
+    // Why: a page that shows something else than the cluster must say so.
+    let stream = Stream::of(RUN, 40);
+    let (end, hash) = (stream.world.when(), stream.world.state_hash());
+    for (line, differs) in [(format!("{end} {hash:016x}"), false), (format!("{end} {:016x}", hash ^ 1), true), ("nonsense".into(), true)] {
+        let mut player = follow(&stream);
+        stream.more.iter().for_each(|lines| player.lab.hear(lines));
+        player.lab.hear_state(&line);
+        player.catch_up(usize::MAX);
+        assert_eq!(player.lab.differs_since().is_some(), differs, "{line}");
+    }
+}
+
+#[test]
+fn a_long_run_forgets_its_beginning() {
+    // Why: a page that follows a busy cluster for days must not keep every request of its clients, and goes on as before.
+    let (run, _) = RUN.trim_end().rsplit_once('\n').expect("the last line says where it ends");
+    let stream = Stream::of(&format!("{run}\n@120\n"), 40);
+    let mut player = follow(&stream);
+    let (first, rest) = stream.more.split_at(stream.more.len() * 3 / 4);
+    let hear = |player: &mut Player, more: &[String]| {
+        more.iter().for_each(|lines| player.lab.hear(lines));
+        player.catch_up(usize::MAX);
+    };
+    hear(&mut player, first);
+    let (known, now) = (player.lab.commands().len(), player.lab.world().when());
+    player.lab.hear_forgotten(&now.to_string());
+    assert!(player.lab.commands().len() < known / 2, "{} of {known} commands are left", player.lab.commands().len());
+    hear(&mut player, rest);
+    let end = stream.world.state_hash();
+    assert_eq!(player.lab.world().state_hash(), end);
+    player.lab.seek(EPOCH);
+    assert!(player.lab.now() > EPOCH, "the beginning is gone");
+    player.lab.seek(player.lab.end_at());
+    assert_eq!(player.lab.world().state_hash(), end);
+    assert_eq!(Player::open(&player.lab.scenario()).expect("a scenario").lab.world().state_hash(), end);
+}
+
+#[test]
+fn acting_leaves_the_outside_clients_behind() {
+    // Why: nobody can turn back the time of a real application. The simulation goes on without it, and the live run is not touched.
+    let stream = Stream::of(RUN, 40);
+    let mut player = follow(&stream);
+    stream.more.iter().for_each(|lines| player.lab.hear(lines));
+    player.catch_up(usize::MAX);
+    let live = player.lab.clone();
+    player.lab.seek(EPOCH + 5 * SECOND);
+    let (at, open) = (player.lab.now(), player.lab.world().connections());
+    assert!(!open.is_empty());
+    player.lab.apply(&Command::parse("kill 1").expect("a command")).expect("a broker that runs");
+    assert!(!player.lab.is_followed() && !player.lab.is_in_past());
+    assert!(player.lab.world().connections().is_empty());
+    let given = |command: &&Command| matches!(command, Command::Outside(Outside::Close { .. }));
+    let since = player.lab.commands().iter().filter(|recorded| recorded.when.at == at).map(|recorded| &*recorded.command);
+    assert_eq!(since.filter(given).count(), open.len());
+    // It is a run like any other.
+    player.lab.seek(at + 20 * SECOND);
+    let again = Player::open(&player.lab.scenario()).expect("a scenario").lab;
+    is_the_same(&player.lab, &again);
+    is_the_same(&live, &Player::open(RUN).expect("a recording").lab);
+}

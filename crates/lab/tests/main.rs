@@ -1,0 +1,18 @@
+//! Tests of whole clusters, linked as one program because linking is slow.
+
+mod determinism;
+mod faults;
+mod follow;
+mod invariants;
+mod links;
+mod outside;
+mod promises;
+mod quorum;
+mod races;
+mod routine;
+mod rules;
+mod scenarios;
+mod script;
+mod shell_scripts;
+mod stock_clients;
+mod stored;

@@ -1,0 +1,255 @@
+//! What a run is to keep. People let their builds fail by this, so a promise must break when it is broken, and only then.
+
+use crate::stock_clients::{Server, batch, fetch, produce, produce_to, seal};
+use kafka_lab::kafka::protocol::Request;
+use kafka_lab::lab::player::Player;
+use kafka_lab::lab::review::Review;
+use kafka_lab::sim::{MILLISECOND, SECOND};
+use kafka_lab::world::account::Client;
+use kafka_lab::world::promise::Verdict;
+
+/// Runs a scenario, and judges the promises in it.
+fn review(scenario: &str) -> Review {
+    Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab.review()
+}
+
+/// The verdict on a promise that the run was given at its start.
+fn judged(promise: &str, scenario: &str) -> Verdict {
+    let (cluster, rest) = scenario.split_once('\n').expect("a cluster");
+    let mut verdicts = review(&format!("{cluster}\npromise {promise}\n{rest}")).verdicts;
+    assert_eq!(verdicts.len(), 1);
+    verdicts.remove(0)
+}
+
+#[test]
+fn acknowledged_records_that_are_lost_break_a_promise() {
+    // Why: this is the promise that most people make without knowing it, and `acks=1` breaks it.
+    let scenario = |acks: &str| {
+        format!(
+            "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3 min.insync.replicas=2
+             producer p1 acks={acks}\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001
+             send p1 orders value=b\nwait 1s\nsend p1 orders value=c\nwait 10s\nheal\nwait 30s"
+        )
+    };
+    let broken = judged("nothing-lost", &scenario("1"));
+    let worst = broken.worst.as_ref().expect("a record");
+    assert_eq!((broken.is_kept, broken.records, worst.offset), (false, 2, 1), "{broken:?}");
+    assert!(broken.fact().is_some());
+    let kept = judged("nothing-lost", &scenario("all"));
+    assert_eq!((kept.is_kept, kept.records, kept.worst), (true, 3, None));
+}
+
+#[test]
+fn a_record_that_is_stored_twice_breaks_a_promise() {
+    // Why: a producer that got no answer sends again, and only an idempotent one is recognised.
+    let scenario = |idempotence: &str| {
+        format!(
+            "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3
+             producer p1 enable.idempotence={idempotence} request.timeout.ms=1000 retry.backoff.ms=100\nproduce p1 orders value=a
+             cut 1 -> p1\nsend p1 orders value=b\nwait 1500ms\nheal\nwait 20s"
+        )
+    };
+    let broken = judged("stored-once", &scenario("false"));
+    assert!(!broken.is_kept && broken.records > 0, "{broken:?}");
+    assert!(broken.worst.as_ref().is_some_and(|worst| worst.offset > 1) && broken.fact().is_some(), "{broken:?}");
+    let kept = judged("stored-once", &scenario("true"));
+    assert!(kept.is_kept && kept.records > 0, "it was sent again, and stored once: {kept:?}");
+}
+
+#[test]
+fn the_order_of_a_key_is_followed() {
+    // Why: a leader that has just been elected refuses the first of several requests in flight, takes the second, and gets the first again.
+    let scenario = |in_flight: u32| {
+        format!(
+            "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p1 linger.ms=0 enable.idempotence=false max.in.flight.requests.per.connection={in_flight}
+             produce p1 logs value=old\nslow p1 3 latency=20ms\nslow 3001 3 latency=35ms\nwait 3s\nsend p1 logs value=new
+             topic orders replicas=3,1,2 min.insync.replicas=2\nsend p1 orders key=apple value=created\nwait 10ms
+             send p1 orders key=apple value=paid\nwait 5s"
+        )
+    };
+    let (broken, kept) = (judged("key-order", &scenario(5)), judged("key-order", &scenario(1)));
+    assert!(!broken.is_kept && broken.at().is_some(), "{broken:?}");
+    assert!(kept.is_kept, "{kept:?}");
+}
+
+#[test]
+fn a_record_that_is_given_up_before_a_later_one_leaves_a_hole() {
+    // Why: "paid" without "created" is in order, and wrong all the same. But a record that timed out may be stored after all.
+    let scenario = |fault: &str, key: &str, apart: &str| {
+        format!(
+            "cluster brokers=1\ntopic orders replicas=1\nproducer p1 linger.ms=0 enable.idempotence=false retries=0 max.in.flight.requests.per.connection=1
+             produce p1 orders value=first\nslow p1 1 latency=20ms\non Produce orders {fault}\nsend p1 orders key=apple value=created\nwait {apart}
+             send p1 orders key={key} value=paid\nwait 5s"
+        )
+    };
+    let refused = "error NOT_ENOUGH_REPLICAS";
+    let broken = judged("key-order", &scenario(refused, "apple", "10ms"));
+    assert!(!broken.is_kept && broken.has_holes && broken.fact().is_some(), "{broken:?}");
+    assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
+    assert!(judged("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
+    assert!(judged("key-order", &scenario(refused, "apple", "1s")).is_kept, "the application knew");
+    assert!(judged("key-order", &scenario("lose response", "apple", "10ms")).is_kept, "it was stored");
+}
+
+#[test]
+fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
+    // Why: a consumer has acted on it, and whoever reads the topic again comes to another result. It takes no ack for that.
+    let scenario = |unclean: bool| {
+        format!(
+            "cluster brokers=2 broker.session.timeout.ms=3000\ntopic orders replicas=1,2 unclean.leader.election.enable={unclean}
+             producer p1 acks=0\nconsumer c1 assign=orders-0\nwait 2s\nstop 2\nsend p1 orders value=a\nwait 2s\nkill 1\nwait 5s\nstart 2\nwait 5s"
+        )
+    };
+    let broken = judged("nothing-read-lost", &scenario(true));
+    assert!(!broken.is_kept && broken.records == 1 && broken.fact().is_some(), "{broken:?}");
+    assert!(judged("nothing-lost", &scenario(true)).is_kept);
+    assert!(judged("nothing-read-lost", &scenario(false)).is_kept);
+}
+
+#[test]
+fn records_have_to_be_read_in_time() {
+    // Why: a consumer that is cut off keeps its partitions until its session ends, and whoever waits for the records sees that first.
+    let scenario = "cluster brokers=3 seed=5\ntopic orders partitions=2 replication=3\nproducer p1\nconsumer c1 topics=orders group=g
+         consumer c2 topics=orders group=g\nwait 8s\nrate p1 orders 5/s key=a,b,c,d\nwait 5s\ncut 1 c2\ncut 2 c2\ncut 3 c2\nwait 70s\n";
+    let broken = judged("read-within 20s", scenario);
+    let worst = broken.worst.clone().expect("the longest wait");
+    assert!(!broken.is_kept && (40..60).contains(&(worst.lasts() / SECOND)), "{broken:?}");
+    assert_eq!(worst.reader, Some(Client::Group("g".into())));
+    assert!(worst.from < worst.at() && worst.at() < worst.to, "while it waits");
+    assert!(judged("read-within 60s", scenario).is_kept);
+    // Nobody has read what is still there in the end.
+    let frozen = scenario.replace("wait 70s\n", "freeze c1\nfreeze c2\nwait 30s\n");
+    assert!(!judged("read-within 20s", &frozen).is_kept);
+    // Whoever has read everything and leaves wants nothing more.
+    let closed =
+        scenario.replace("cut 1 c2\ncut 2 c2\ncut 3 c2\n", "rate p1 off\nwait 2s\nclose c1\nclose c2\nwait 1s\nrate p1 orders 5/s\n");
+    assert!(judged("read-within 20s", &closed).is_kept);
+}
+
+#[test]
+fn partitions_have_to_be_back_in_time() {
+    let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1\nwait 3s\nkill 1\nwait 30s\nstart 1\nwait 10s";
+    let broken = judged("online-within 10s", scenario);
+    let worst = broken.worst.clone().expect("the time without a leader");
+    // The controller notices after nine seconds.
+    assert!(!broken.is_kept && (15..30).contains(&(worst.lasts() / SECOND)), "{broken:?}");
+    assert!(judged("online-within 30s", scenario).is_kept);
+    assert!(!judged("online-within 10s", &scenario.replace("start 1\n", "")).is_kept, "it has none in the end");
+}
+
+#[test]
+fn work_that_is_done_twice_breaks_a_promise() {
+    // Why: whoever dies before a commit leaves its work to be done again.
+    let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3\nproducer p1
+         consumer c1 topics=orders group=g session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=60000
+         wait 8s\nproduce p1 orders value=a count=3\nwait 1s\nkill c1\nconsumer c2 topics=orders group=g auto.offset.reset=earliest\nwait 20s";
+    let broken = judged("read-once", scenario);
+    let again = broken.again.clone().expect("what was read again");
+    assert_eq!((broken.is_kept, broken.records, again.first, again.last), (false, 3, 0, 2), "{broken:?}");
+    assert!(judged("read-once", &scenario.replace("kill c1", "commit c1\nclose c1")).is_kept);
+}
+
+#[test]
+fn a_promise_can_be_any_answer() {
+    // Why: what matters to one application alone can be said in the language of scenarios.
+    let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3/2,3,1\nwait 1s";
+    let promise = r#"describe topic orders answer="orders-0 leader=1 * isr=1,2,3\norders-1 * isr=1,2,3""#;
+    assert!(judged(promise, scenario).is_kept);
+    let broken = judged(promise, &format!("{scenario}\nkill 3\nwait 15s"));
+    assert!(!broken.is_kept && broken.answer.len() == 2, "{broken:?}");
+}
+
+#[test]
+fn a_run_without_promises_has_the_usual_ones() {
+    let review = review("cluster brokers=1\ntopic orders replicas=1\nproducer p1\nproduce p1 orders value=a");
+    let promises: Vec<String> = review.verdicts.iter().map(|verdict| verdict.promise.to_string()).collect();
+    assert_eq!(promises, ["promise nothing-lost", "promise stored-once", "promise key-order"]);
+    assert!(review.is_passed());
+}
+
+/// A request with records that are created so many milliseconds from now.
+fn at(server: &Server, records: &[&str], milliseconds: i64) -> Request {
+    let mut sent = batch(records);
+    let created = (server.world.now / MILLISECOND + milliseconds).to_be_bytes();
+    sent[27..35].copy_from_slice(&created);
+    sent[35..43].copy_from_slice(&created);
+    seal(&mut sent);
+    produce_to("orders", 1, sent)
+}
+
+#[test]
+fn what_stock_clients_send_again_is_found_in_the_log() {
+    // Why: nothing in a batch says that it comes again, and a recording has no records to compare. The headers have to do.
+    let mut server = Server::new();
+    server.connect(1, "checkout", 1);
+    let (first, second, third) = (at(&server, &["a=1"], 0), at(&server, &["a=2"], 1), at(&server, &["b=3"], 2));
+    // The answers are lost with the connection, and the first batch comes again.
+    server.give("cut 1 -> checkout");
+    server.request(1, 1, first.clone());
+    server.request(1, 2, second);
+    server.run(SECOND);
+    server.close(1);
+    server.give("heal");
+    server.connect(2, "checkout", 1);
+    server.request(2, 1, first);
+    server.run(SECOND);
+    server.request(2, 2, third);
+    server.run(SECOND);
+    let (live, opened) = (server.world.ledger.stored_again().count(), server.opened());
+    assert_eq!((live, opened.world().ledger.stored_again().count()), (1, 1), "the recording says the same");
+    let review = opened.review();
+    let broken: Vec<String> =
+        review.verdicts.iter().filter(|verdict| !verdict.is_kept).map(|verdict| verdict.promise.to_string()).collect();
+    assert_eq!(broken, ["promise stored-once"]);
+    assert_eq!(review.report.all(|tally| tally.acknowledged), 2, "nobody got an ack for the others");
+}
+
+#[test]
+fn what_stock_clients_send_again_behind_later_records_breaks_the_order() {
+    // Why: with several requests in flight, the first can fail and the second not. If both are about the same order, it is shipped before it is paid.
+    let run = |later: &str| {
+        let mut server = Server::new();
+        server.connect(1, "checkout", 1);
+        server.connect(2, "checkout", 2);
+        let (first, second) = (at(&server, &["apple=paid"], 0), at(&server, &[later], 5));
+        server.request(2, 1, first.clone());
+        server.request(1, 1, second);
+        server.run(SECOND);
+        server.request(1, 2, first);
+        server.run(SECOND);
+        server.opened().review()
+    };
+    let (broken, kept) = (run("apple=shipped"), run("lemon=shipped"));
+    assert_eq!(broken.worst().map(|verdict| (verdict.promise.to_string(), verdict.records)), Some(("promise key-order".to_owned(), 1)));
+    assert!(kept.is_passed(), "they share no key: {kept:?}");
+}
+
+#[test]
+fn two_batches_of_the_same_millisecond_are_two_batches() {
+    // Why: under load, a client without idempotence sends many equal batches at once, and nothing has failed.
+    let mut server = Server::new();
+    server.connect(1, "load", 1);
+    for call in 0..20 {
+        server.request(1, call, at(&server, &["x"], 0));
+    }
+    server.run(SECOND);
+    assert!(server.opened().review().is_passed());
+}
+
+#[test]
+fn a_group_from_outside_that_reads_nothing_is_found_out() {
+    // Why: a worker that hangs before its first record is what people test for, and it never says anything.
+    let mut server = Server::new();
+    server.give("promise read-within 5s");
+    server.connect(1, "worker", 1);
+    server.request(1, 1, fetch(&server, 0));
+    server.run(SECOND);
+    server.connect(2, "checkout", 1);
+    server.request(2, 1, produce(-1, &["a"]));
+    server.run(3 * SECOND);
+    assert!(server.opened().review().is_passed());
+    server.run(17 * SECOND);
+    let review = server.opened().review();
+    let worst = review.worst().and_then(|verdict| verdict.worst.clone()).expect("a record that waits");
+    assert_eq!((worst.offset, worst.lasts() / SECOND), (0, 20), "{review:?}");
+}

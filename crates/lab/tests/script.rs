@@ -1,0 +1,118 @@
+//! A scenario file is read, run and printed with its answers, and the rest of it stays as written.
+
+use kafka_lab::world::error::ScenarioError;
+use kafka_lab::kafka::record::is_internal;
+use kafka_lab::lab::draft::{Draft, DraftTopic};
+use kafka_lab::lab::player::Player;
+use kafka_lab::lab::runner::run_within;
+use kafka_lab::world::command::When;
+use kafka_lab::world::script::{Script, answer_matches};
+
+fn lines(text: &[&str]) -> Vec<String> {
+    text.iter().map(|line| (*line).to_owned()).collect()
+}
+
+// Recorded answers have a `*` where two runs of a real cluster differ.
+#[test]
+fn a_star_stands_for_any_text_within_a_line() {
+    let matches = |expected: &str, actual: &str| answer_matches(&lines(&[expected]), &lines(&[actual]));
+    assert!(matches("t-0@*", "t-0@17"));
+    assert!(matches("t-0 leader=* isr=1,* hw", "t-0 leader=1 isr=1,2 hw"));
+    assert!(matches("*", ""));
+    assert!(matches("a*b*c", "abbcc"));
+    assert!(!matches("a*a", "a"));
+    assert!(!matches("t-0@1", "t-0@17"));
+    assert!(!matches("t-0@*x", "t-0@17"));
+    assert!(!answer_matches(&lines(&["*"]), &lines(&["a", "b"])));
+}
+
+// `cargo xtask record` and `kafka-playground run` print new answers; everything else must stay as written.
+#[test]
+fn prints_new_answers_into_the_same_layout() {
+    let text = "# Why.\ncluster brokers=1\n\ntopic t  partitions=1 # one\ndescribe brokers\n----\n1 fenced\n\nwait 1s";
+    let script = Script::parse(text).expect("reads");
+    assert_eq!(script.steps.len(), 4);
+    assert_eq!(script.steps[0].comment.as_deref(), Some("Why."));
+    assert_eq!(script.steps[2].expected, Some(lines(&["1 fenced"])));
+    assert_eq!(script.steps[3].line_no, 9);
+    assert_eq!(script.print(&script.expected()), text);
+    let answers = [vec![], lines(&["TIMED_OUT"]), lines(&["1 active"]), vec![]];
+    assert_eq!(
+        script.print(&answers),
+        "# Why.\ncluster brokers=1\n\ntopic t  partitions=1 # one\n----\nTIMED_OUT\n\ndescribe brokers\n----\n1 active\n\nwait 1s"
+    );
+}
+
+// An explicit empty answer is checked, so printing must keep it.
+#[test]
+fn an_empty_answer_is_kept() {
+    let text = "heal\n----\n\nwait 1s\n";
+    let script = Script::parse(text).expect("reads");
+    assert_eq!(script.steps[0].expected, Some(vec![]));
+    assert_eq!(script.print(&script.expected()), text);
+}
+
+// A misplaced separator must not turn the next command into an answer.
+#[test]
+fn says_which_line_cannot_be_read() {
+    let error = Script::parse("cluster brokers=1\nproducre p1\n").expect_err("a typo");
+    assert!(error.line == 2 && error.to_string().ends_with("Did you mean \"producer\"?"), "{error}");
+    let ScenarioError { line, .. } = Script::parse("----\n1 active\n").expect_err("an answer to nothing");
+    assert_eq!(line, 1);
+}
+
+// A run is saved and linked in this form.
+#[test]
+fn a_command_may_have_an_instant() {
+    let text = "cluster brokers=1\n@9.427123+2 kill 1\n@9.5\n# later\nstart 1\n@12 # the end\n";
+    let script = Script::parse(text).expect("reads");
+    let when = |when: Option<When>| when.map(|when| when.to_string()).unwrap_or_default();
+    let whens: Vec<String> = script.steps.iter().map(|step| when(step.when)).collect();
+    assert_eq!((whens, when(script.end).as_str()), (lines(&["", "@9.427123+2", "@9.5"]), "@12"));
+    assert_eq!(script.print(&script.expected()), text);
+    for (text, line, message) in [
+        ("@9. kill 1", 1, "column 1: Found \"@9.\", expected a time, such as \"@9.5\" or \"@9.427123+2\"."),
+        ("@9.1234567", 1, "column 1: Found \"@9.1234567\", expected a time, such as \"@9.5\" or \"@9.427123+2\"."),
+        ("@9\n heal\n @8.5 heal", 3, "column 2: Found \"@8.5\", expected a time no earlier than \"@9\"."),
+        ("@9 kil 1", 1, "column 4: Found \"kil\", expected a command. Did you mean \"kill\"?"),
+    ] {
+        let ScenarioError { line: at, cause: error } = Script::parse(text).expect_err(text);
+        assert_eq!((at, error.to_string().as_str()), (line, message));
+    }
+}
+
+// The page runs scenarios on its only thread: one that never ended would hang the tab.
+#[test]
+fn a_run_without_an_end_is_stopped() {
+    let outcome = run_within(10_000, "cluster brokers=1\nwait 1s\nwait 999999999s\n");
+    assert_eq!(outcome.answers.len(), 2);
+    let ScenarioError { line, cause: why } = outcome.stopped.expect("an end");
+    assert_eq!((line, why.to_string().as_str()), (3, "It did not finish within 10000 simulation steps."));
+}
+
+#[test]
+fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
+    // Why: whoever fills in a form can't know which numbers go together, and has no line to correct.
+    let topic = |name: &str| DraftTopic { name: name.into(), partitions: 3, replication: 5 };
+    let drafts = [
+        Draft::default(),
+        Draft { brokers: 1, racks: 9, controllers: 0, topics: vec![topic("orders"), topic("")], producers: 3, consumers: 1 },
+        Draft { topics: Vec::new(), ..Draft::default() },
+    ];
+    for draft in drafts {
+        let scenario = draft.scenario();
+        let player = Player::open(&scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}"));
+        let topics = player.lab.world().metadata().map_or(0, |image| image.topics.keys().filter(|name| !is_internal(name)).count());
+        assert_eq!(topics, draft.topics.iter().filter(|topic| !topic.name.is_empty()).count(), "{scenario}");
+    }
+}
+
+#[test]
+fn a_typed_cluster_takes_the_place_of_the_one_before() {
+    // Why: the console, scripts and pasted text read lines here, and all must give the same answer.
+    let mut player = Player::open("cluster brokers=3\ntopic orders partitions=1\n").expect("a scenario");
+    player.line("# two brokers\ncluster brokers=2\ntopic small partitions=1\n").expect("a cluster");
+    assert_eq!(player.lab.world().brokers.len(), 2);
+    player.line("kill 2").expect("a command");
+    assert!(player.line("cluster brokers=many").is_err() && player.lab.world().brokers.len() == 2);
+}

@@ -1,0 +1,181 @@
+//! A test driver that sends the requests of stock clients to a world, as the server does.
+
+use kafka_lab::kafka::protocol::{FetchPartition, FetchRequest, Inquiry, Isolation, Request};
+use kafka_lab::kafka::record::format::HEADER;
+use kafka_lab::kafka::record::{Record, RecordBatch, TopicPartition};
+use kafka_lab::lab::Lab;
+use kafka_lab::lab::player::Player;
+use kafka_lab::lab::runner::run;
+use kafka_lab::sim::{MILLISECOND, Micros, SECOND, SortedMap};
+use kafka_lab::world::command::{Command, Outside};
+use kafka_lab::world::store::pack;
+use kafka_lab::world::{Reply, World};
+use std::rc::Rc;
+
+/// A server as stock clients see it: what they do goes in at once, and what they are told is kept.
+pub(crate) struct Server {
+    pub(crate) world: World,
+    /// The run as a scenario.
+    pub(crate) recording: String,
+    pub(crate) replies: Vec<Reply>,
+}
+
+impl Server {
+    /// A cluster with a topic, whose partition 0 broker 1 leads.
+    pub(crate) fn new() -> Server {
+        Server::with("cluster brokers=3 seed=5")
+    }
+
+    pub(crate) fn with(cluster: &str) -> Server {
+        let mut server = Server { world: World::new(), recording: String::new(), replies: Vec::new() };
+        server.give(cluster);
+        server.run(3 * SECOND);
+        server.give("topic orders replicas=1,2,3/2,3,1 min.insync.replicas=2");
+        server.run(SECOND);
+        server
+    }
+
+    pub(crate) fn apply(&mut self, command: Command) {
+        self.recording += &format!("{} {}\n", self.world.when(), self.world.recorded(&command));
+        self.world.apply(&command).expect("a command that makes sense");
+        self.replies.extend(self.world.take_replies());
+    }
+
+    pub(crate) fn give(&mut self, line: &str) {
+        self.apply(Command::parse(line).expect("a line that reads"));
+    }
+
+    pub(crate) fn connect(&mut self, connection: u64, client: &str, broker: i32) {
+        self.apply(Command::Outside(Outside::Connect { connection, client: client.into(), broker, library: None }));
+    }
+
+    pub(crate) fn request(&mut self, connection: u64, call: i32, request: Request) {
+        self.apply(Command::Outside(Outside::Request { connection, call, request: Rc::new(request) }));
+    }
+
+    pub(crate) fn close(&mut self, connection: u64) {
+        self.apply(Command::Outside(Outside::Close { connection }));
+    }
+
+    pub(crate) fn run(&mut self, span: Micros) {
+        let until = self.world.now + span;
+        while self.world.next_at().is_some_and(|next| next <= until) {
+            self.world.step();
+            self.replies.extend(self.world.take_replies());
+        }
+        self.world.idle_to(until);
+    }
+
+    /// What the clients were told since the last call: `7:1` for an answer to call 1 on connection 7, `7:closed` for its end.
+    pub(crate) fn told(&mut self) -> String {
+        let one = |reply: Reply| match reply {
+            Reply::Response { connection, call, .. } => format!("{connection}:{call}"),
+            Reply::Closed { connection } => format!("{connection}:closed"),
+        };
+        self.replies.drain(..).map(one).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The run as somebody opens it who got the recording.
+    pub(crate) fn opened(&self) -> Lab {
+        Player::open(&format!("{}{}\n", self.recording, self.world.when())).expect("a run that reaches its end").lab
+    }
+
+    /// Forgets what was before: the recording begins with the present world.
+    pub(crate) fn forget(&mut self) {
+        self.world.drain_facts();
+        self.recording = format!("world {}\n", pack(&self.world.store()));
+    }
+
+    /// The world that the recording leads to.
+    pub(crate) fn replay(&self) -> World {
+        let mut outcome = run(&format!("{}{}\n", self.recording, self.world.when()));
+        assert_eq!(outcome.stopped, None);
+        outcome.world.facts = outcome.facts;
+        outcome.world
+    }
+}
+
+pub(crate) fn partition() -> TopicPartition {
+    TopicPartition::new(&"orders".into(), 0)
+}
+
+/// A batch as a stock client sends it, `key=value` each.
+pub(crate) fn batch(records: &[&str]) -> Vec<u8> {
+    let text = |text: &str| Some(text.into()).filter(|text: &Rc<str>| !text.is_empty());
+    let record = |(record, timestamp_ms): (&&str, i64)| {
+        let (key, value) = record.split_once('=').unwrap_or(("", record));
+        Record { id: None, key: text(key), value: text(value), timestamp_ms, coordinator: None }
+    };
+    let (first, rest) = RecordBatch::new(records.iter().zip(1_000..).map(record)).to_bytes(0).expect("what the simulation has");
+    [&first[..], &rest].concat()
+}
+
+/// The same with its records compressed.
+pub(crate) fn compressed(mut batch: Vec<u8>, codec: u8, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> Vec<u8> {
+    let records = compress(&batch.split_off(HEADER));
+    batch.extend(records);
+    batch[22] |= codec;
+    seal(&mut batch);
+    batch
+}
+
+/// Sets the length and the checksum.
+pub(crate) fn seal(batch: &mut [u8]) {
+    let length = (batch.len() as i32 - 12).to_be_bytes();
+    batch[8..12].copy_from_slice(&length);
+    let crc = crc32c::crc32c(&batch[21..]).to_be_bytes();
+    batch[17..21].copy_from_slice(&crc);
+}
+
+pub(crate) fn produce(acks: i16, records: &[&str]) -> Request {
+    produce_to("orders", acks, batch(records))
+}
+
+pub(crate) fn produce_to(topic: &str, acks: i16, batch: Vec<u8>) -> Request {
+    Request::Produce {
+        transactional_id: None,
+        adds_partitions: false,
+        acks,
+        timeout: 30 * SECOND,
+        topic_ids: SortedMap::new(),
+        batches: vec![(TopicPartition::new(&topic.into(), 0), RecordBatch::sent(batch.into(), 0).expect("a batch as clients send it"))],
+    }
+}
+
+pub(crate) fn fetch(server: &Server, offset: i64) -> Request {
+    fetch_all(server, "orders", &[0], offset)
+}
+
+pub(crate) fn fetch_all(server: &Server, topic: &str, partitions: &[i32], offset: i64) -> Request {
+    let topic_id = server.world.metadata().expect("metadata").topics.get(topic).expect("the topic").id;
+    let asked = |partition: &i32| FetchPartition {
+        partition: TopicPartition::new(&topic.into(), *partition),
+        topic_id,
+        current_leader_epoch: -1,
+        fetch_offset: offset,
+        last_fetched_epoch: -1,
+        log_start_offset: -1,
+    };
+    Request::Fetch(FetchRequest {
+        replica: None,
+        max_wait: 500 * MILLISECOND,
+        min_bytes: 1,
+        max_bytes: 1 << 20,
+        partition_max_bytes: 1 << 20,
+        isolation: Isolation::HighWatermark,
+        rack: None,
+        session_epoch: 0,
+        partitions: partitions.iter().map(asked).collect(),
+        forgotten: Vec::new(),
+    })
+}
+
+/// What `describe log` says of broker 1.
+pub(crate) fn log(world: &mut World, topic: &str) -> String {
+    let command = Command::parse(&format!("describe log {topic}-0")).expect("a command");
+    let id = world.apply(&command).expect("an answer");
+    let lines = world.take_answer(id).expect("an answer");
+    lines[0].split_once('|').expect("records").1.trim().to_owned()
+}
+
+pub(crate) const ASK: Request = Request::Inquiry(Inquiry::ApiVersions);

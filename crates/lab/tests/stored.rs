@@ -1,0 +1,126 @@
+//! A run can begin with a stored world: a server that runs for days keeps only its last minutes.
+
+use kafka_lab::world::error::ScenarioError;
+use kafka_lab::world::error::{LineError};
+use kafka_lab::lab::player::Player;
+use kafka_lab::lab::runner::{run};
+use kafka_lab::lab::storm::Storm;
+use kafka_lab::sim::{EPOCH, NodeId, SECOND};
+use kafka_lab::world::apply::Refusal;
+use kafka_lab::world::command::Command;
+use kafka_lab::world::store::{Unreadable, pack};
+use kafka_lab::world::{World, canon};
+use std::fs;
+use std::path::Path;
+
+/// What `stored.txt` was stored after.
+const SCENARIO: &str = "\
+cluster brokers=2 start=1766448000000 latency=200us log.dirs=a,b
+topic orders partitions=2 replication=2
+topic latest replicas=1 cleanup.policy=compact
+producer p1 transactional.id=t
+producer p2 linger.ms=5
+consumer c1 topics=orders group=g
+consumer c2 topics=orders group=h group.protocol=consumer
+share s1 topics=orders group=s
+begin p1
+produce p1 orders key=a value=1
+produce p2 latest key=a value=1 count=3
+cut 1 2
+after 2m kill 2
+rate p2 orders 5/s key=a,b
+wait 1s
+";
+
+/// A world that an earlier build of this program has stored.
+fn stored() -> String {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored.txt");
+    fs::read_to_string(file).expect("the file").trim_end().to_owned()
+}
+
+fn text(world: &World) -> String {
+    format!("world {}", pack(&world.store()))
+}
+
+fn read(text: &str) -> World {
+    let mut world = World::new();
+    world.apply(&Command::parse(text).expect("a command")).expect("a stored world");
+    world
+}
+
+fn refused(text: &str) -> Refusal {
+    match run(text).stopped {
+        Some(ScenarioError { line: 1, cause: LineError::Refused(refusal) }) => refusal,
+        other => panic!("{other:?}"),
+    }
+}
+
+// Why: whoever opens the last minutes of a run must see what happened, down to the last fact and "why".
+#[test]
+fn a_stored_world_goes_on_as_the_one_that_it_was() {
+    for seed in 0..12 {
+        let mut storm = Storm::new(seed).unwrap_or_else(|why| panic!("{why}"));
+        for steps in 1..4 {
+            storm.inject_faults(steps * 1_500 + seed * 41).unwrap_or_else(|why| panic!("{why}"));
+            let mut world = storm.world.clone();
+            world.drain_facts();
+            let mut again = read(&text(&world));
+            assert_eq!(again.state_hash(), world.state_hash(), "seed {seed}");
+            assert!(again.store() == world.store(), "seed {seed}: all of it comes back");
+            for _ in 0..1_000 {
+                world.step();
+                again.step();
+            }
+            assert_eq!(again.drain_facts(), world.drain_facts(), "seed {seed}");
+            assert_eq!(again.state_hash(), world.state_hash(), "seed {seed}");
+        }
+    }
+}
+
+// Why: the page goes through such a run as through any other, and its links and files hold it.
+#[test]
+fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
+    let before = run(SCENARIO);
+    assert_eq!(before.stopped, None);
+    let began = before.world.now;
+    let mut player = Player::open(&format!("{}\n", text(&before.world))).expect("a run");
+    player.lab.advance_to(began + 2 * SECOND, usize::MAX);
+    player.line("kill 1").expect("a command");
+    player.lab.advance_to(began + 60 * SECOND, usize::MAX);
+    let end = canon::state(player.lab.world());
+    player.lab.seek(began + SECOND);
+    assert!(player.lab.world().is_up(NodeId(1)));
+    player.lab.seek(EPOCH);
+    assert_eq!(player.lab.now(), began, "nothing is known of what was before");
+    player.lab.seek(began + 60 * SECOND);
+    assert_eq!(canon::state(player.lab.world()), end);
+    let again = Player::open(&player.lab.scenario()).expect("the same run");
+    assert_eq!(canon::state(again.lab.world()), end);
+    assert_eq!(again.lab.all_facts(), player.lab.all_facts());
+}
+
+// Why: a file that was damaged on its way must say so, and never open as another cluster.
+#[test]
+fn a_damaged_world_is_refused() {
+    let whole = stored();
+    for at in (7..whole.len()).step_by(97) {
+        let other = if whole.as_bytes()[at] == b'A' { "B" } else { "A" };
+        let damaged = format!("{}{other}{}", &whole[..at], &whole[at + 1..]);
+        assert!(matches!(refused(&damaged), Refusal::World(_)), "at {at}");
+        assert_eq!(refused(&whole[..at]), Refusal::World(Unreadable::Damaged), "cut at {at}");
+    }
+    assert_eq!(refused("world DATA"), Refusal::World(Unreadable::Damaged));
+    assert_eq!(run(&format!("cluster brokers=1\n{whole}")).stopped, Some(LineError::Refused(Refusal::ClusterFirst).at(2)));
+}
+
+// Why: a world that was stored by a program with other types must be refused, and not be read as something else.
+#[test]
+fn the_version_of_stored_worlds_grows_with_their_types() {
+    let mut world = World::new();
+    let same = match world.apply(&Command::parse(&stored()).expect("a command")) {
+        Ok(_) => text(&world) == stored(),
+        Err(_) => false,
+    };
+    let new = text(&run(SCENARIO).world);
+    assert!(same, "a type of the state has changed: increase VERSION in crates/lab/src/world/store.rs, then write this into tests/stored.txt:\n{new}");
+}
