@@ -88,7 +88,7 @@ fn what_would_have_saved_the_record_is_shown_beside_its_loss() {
 #[test]
 fn the_guide_s_example_holds() {
     // It is the first question that a teacher copies. The words of another one fit it.
-    let guide = std::fs::read_to_string(shelf().join("README.md")).expect("the guide");
+    let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/questions.md")).expect("the guide");
     let example = guide.split("```\n").find(|block| block.contains("\nask ")).expect("an example");
     let fitting = |text: &String| text.lines().filter(|line| !line.starts_with("wrong.")).collect::<Vec<_>>().join("\n");
     let [_, en, ko] = texts("leader-writes").each_ref().map(fitting);

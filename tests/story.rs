@@ -26,7 +26,7 @@ pub(crate) fn start(article: &Article, name: &str) -> Playback {
 
 /// The files of the example in the guide for teachers, by their names.
 fn example() -> Vec<(String, String)> {
-    let guide = std::fs::read_to_string(folder().join("README.md")).expect("the guide");
+    let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/stories.md")).expect("the guide");
     let files = guide.split("\n### `").skip(1).filter_map(|part| {
         let (name, rest) = part.split_once('`')?;
         Some((name.to_owned(), rest.split("````\n").nth(1)?.to_owned()))

@@ -8,7 +8,7 @@ function say(section) {
   document.getElementById("app").hidden = true;
 }
 
-// In a frame, the page around it lets time run, and hears what happens. README.md lists the messages.
+// In a frame, the page around it lets time run, and hears what happens. docs/reference/javascript.md lists the messages.
 function serve({ facts, pause, play, seek, state }) {
   let next = state().facts;
   const tell = (message) => parent.postMessage(message, "*");

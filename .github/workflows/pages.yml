@@ -1,4 +1,4 @@
-# Publishes the page of whoever owns this repository: README.md says how to switch it on.
+# Publishes the site and its documentation to GitHub Pages. docs/guides/publish.md says how to enable it.
 name: Pages
 on:
   push:
@@ -24,6 +24,8 @@ jobs:
       - run: cargo xtask dist --page
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
+      - run: cargo install mdbook --version 0.5.2 --locked
+      - run: cargo xtask docs
       - uses: actions/upload-pages-artifact@v5
         with:
           path: dist

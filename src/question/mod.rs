@@ -1,6 +1,6 @@
 //! Questions: a run stops at the decisive instant, asks what will happen, and judges the guess by how it goes on.
 //!
-//! A question is a folder of three texts, `scenario.txt`, `en.txt` and `ko.txt`; `www/questions/README.md` says how to write one. Several of
+//! A question is a folder of three texts, `scenario.txt`, `en.txt` and `ko.txt`; `docs/guides/questions.md` says how to write one. Several of
 //! them in one text are a lesson.
 
 mod draft;

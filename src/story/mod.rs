@@ -1,4 +1,4 @@
-//! Stories: articles whose figures are runs of the simulation. The front page is one; `www/stories/README.md` says how to write another.
+//! Stories: articles whose figures are runs of the simulation. The front page is one; `docs/guides/stories.md` says how to write another.
 //!
 //! A press on a [`Figure`] gives commands to its run. `forecast` then runs a fork to learn what will happen, `plan` turns that into captions and
 //! speeds, and [`Playback`] shows them. `picture` reads what is drawn at the playhead.

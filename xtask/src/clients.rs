@@ -119,9 +119,9 @@ pub fn run(given: &[String]) -> Result<(), String> {
     if !failed.is_empty() {
         return Err(format!("not everything worked: {}", failed.join(", ")));
     }
-    let readme = build::root().join("README.md");
-    let readme = std::fs::read_to_string(&readme).map_err(|e| format!("{}: {e}", readme.display()))?;
-    if names.is_empty() && !readme.contains(&table) { Err("README.md has another table".into()) } else { Ok(()) }
+    let path = build::root().join("docs/reference/clients.md");
+    let reference = std::fs::read_to_string(&path).map_err(|e| format!("{}: {e}", path.display()))?;
+    if names.is_empty() && !reference.contains(&table) { Err(format!("{} has a different table", path.display())) } else { Ok(()) }
 }
 
 /// Runs a client's program, and prints each step as it ends.

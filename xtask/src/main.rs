@@ -3,6 +3,7 @@
 
 mod build;
 mod clients;
+mod docs;
 #[allow(dead_code)] // the browser tests use the rest
 #[path = "../../tests/browser/driver.rs"]
 mod driver;
@@ -31,6 +32,7 @@ cargo xtask clients [NAME...] [--kafka | --bootstrap HOST:PORT]  run stock clien
 cargo xtask clients --failures | --speed | --franz-tests         run them while brokers die; measure them; run franz-go's own tests
 cargo xtask clients --page                                       break the cluster on its page under two of them, and measure the page
 cargo xtask mutants [NAME...]                                    remove one replication rule at a time, and check that the search finds data loss
+cargo xtask docs                                                 build the documentation in dist/docs, after `dist`
 cargo xtask shot [--out FOLDER]                                  take screenshots of the lab in dist/ in every size, language and theme
 cargo xtask pictures                                             record the README's animation and the preview images
 cargo xtask bench-page                                           measure the page's frames with many messages in flight
@@ -108,6 +110,7 @@ fn run(given: &[String]) -> Result<(), String> {
         "clients" => clients::run(rest),
         "mutants" => mutants::run(rest),
         "record" => record(rest),
+        "docs" => Arguments::read(rest, &[], &[]).and_then(|_| docs::run()),
         "pictures" => Arguments::read(rest, &[], &[]).and_then(|_| pictures::run()),
         "bench-page" => Arguments::read(rest, &[], &[]).and_then(|_| shot::bench()),
         "shot" => {

@@ -112,6 +112,11 @@ fn print(text: Result<String, String>, out: &mut impl Write) -> io::Result<u8> {
     }
 }
 
+/// Runs the examples of the guide as doctests.
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/guides/rust.md")]
+struct RustGuide;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -17,7 +17,7 @@ const INDEX: &str = "index.txt";
 pub(crate) enum Command {
     /// Run each question with every value to try; say how each run ends, or what is wrong and where
     ///
-    /// www/questions/README.md says how to write one.
+    /// docs/guides/questions.md says how to write one.
     Check {
         /// Folders with a question or an index.txt, or lessons as files
         #[arg(required = true, value_name = "FOLDER")]

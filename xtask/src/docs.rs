@@ -1,0 +1,14 @@
+//! `cargo xtask docs`: builds the book in `docs/` into `dist/docs` with mdBook.
+
+use crate::build;
+use std::process::Command;
+
+const INSTALL_MDBOOK: &str = "cargo install mdbook --version 0.5.2 --locked";
+
+/// Builds the book. `cargo xtask dist` replaces all of `dist/`, so it has to run first.
+pub fn run() -> Result<(), String> {
+    if !Command::new("mdbook").arg("--version").output().is_ok_and(|output| output.status.success()) {
+        return Err(format!("mdBook is missing; install it with: {INSTALL_MDBOOK}"));
+    }
+    build::run("building the documentation in dist/docs", Command::new("mdbook").args(["build", "docs"]))
+}
