@@ -1,4 +1,4 @@
-//! Measures a picture: reading the view, the layout, and composing up to 100,000 messages. Times are medians.
+//! Benchmarks one frame of the scene: reading the view, computing the layout, and composing up to 100,000 messages. Times are medians.
 #![allow(clippy::disallowed_methods)] // a benchmark measures real time
 
 use kafka_playground::lab::player::Player;
@@ -25,7 +25,7 @@ fn median(mut work: impl FnMut()) -> Duration {
     times[ROUNDS / 2]
 }
 
-/// Messages of all kinds between all nodes, spread evenly over their routes.
+/// Generates `count` in-flight messages of all kinds between all nodes, spread evenly along their routes.
 fn crowd(view: &ClusterView, count: u64) -> Vec<FlightView> {
     let brokers: Vec<NodeId> = view.brokers.iter().map(|b| NodeId(b.id)).collect();
     let producer = view.producers[0].node;

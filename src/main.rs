@@ -1,4 +1,4 @@
-//! The page: Yew panels, canvas, DOM and the JavaScript API on top of the library.
+//! The entry point of the lab page: Yew panels, canvas, DOM and the JavaScript API on top of the library.
 
 #[cfg(target_arch = "wasm32")]
 mod app;
@@ -12,7 +12,7 @@ fn main() {
 fn main() {
     app::panic_report::watch();
     let place = web_sys::window().and_then(|w| w.document()).and_then(|d| d.get_element_by_id("app"));
-    // Embedded as a module, the program may have no place to show itself in.
+    // When loaded only as a module, the program may have no element to render into.
     if let Some(place) = place {
         wasm_bindgen_futures::spawn_local(app::start(place));
     }

@@ -1,4 +1,4 @@
-//! The page in headless Chromium. `cargo xtask test` builds the site and runs these tests; plain `cargo test` skips them.
+//! Tests of the page in headless Chromium. `cargo xtask test` builds the site and runs them; plain `cargo test` skips them.
 
 #[path = "browser/axe.rs"]
 mod axe;
@@ -44,13 +44,13 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// True once the program has drawn the cluster. The picture in lab.html doesn't count.
+/// A script that returns true once the wasm program has rendered the cluster. The placeholder picture in lab.html does not count.
 const STANDS: &str = "return !!window.playground && hits('b').length === 3";
 const SECOND: i64 = 1_000_000;
-/// What the steps of the open chain say, without their times.
+/// A script that returns the text of each step in the open "Why?" chain, without its time.
 const CHAIN: &str =
     "return all('listitem', '', one('list', 'Why?')).map((step) => step.querySelector('time').previousElementSibling.textContent)";
-/// Makes the program panic, by calling it while it paints.
+/// A script that makes the program panic, by re-entering it while it paints.
 const BREAK: &str = "for (const name of ['fillRect', 'clearRect', 'setTransform']) CanvasRenderingContext2D.prototype[name] = () => playground.seek(0); \
                      playground.play()";
 
@@ -60,7 +60,7 @@ fn site() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("target/page")
 }
 
-/// Opens the page in a new browser. The site must live as long as the page loads files.
+/// Opens the lab in a new browser. Keep the returned `Site` alive while the page loads files.
 fn open(options: &Options) -> Result<(Browser, Site), String> {
     let site = Site::serve(&site())?;
     let browser = Browser::start(options)?;
@@ -69,14 +69,14 @@ fn open(options: &Options) -> Result<(Browser, Site), String> {
     Ok((browser, site))
 }
 
-/// Opens the page and pauses it, so that only the test lets time pass.
+/// Opens the lab and pauses it, so that only the test advances time.
 fn open_paused() -> Result<(Browser, Site), String> {
     let (browser, site) = open(&Options::default())?;
     browser.js("playground.pause()")?;
     Ok((browser, site))
 }
 
-/// Presses a button of "Tools", in either language.
+/// Clicks a button in the "Tools" menu, in either language.
 fn tool(browser: &Browser, name: &str) -> Outcome {
     let menu = "(section('Tools') ?? section('도구'))";
     browser.js(&format!("if (!{menu}) (one('button', 'Tools') ?? one('button', '도구')).click()"))?;
@@ -84,7 +84,7 @@ fn tool(browser: &Browser, name: &str) -> Outcome {
     browser.click(&format!("one('button', {name:?}, {menu})"))
 }
 
-/// Unfolds "Details", "Events" or "Timeline".
+/// Expands "Details", "Events" or "Timeline".
 fn unfold(browser: &Browser, part: &str) -> Outcome {
     browser.js(&format!("const toggle = one('button', '{part}'); if (toggle.ariaPressed === 'false') toggle.click()"))?;
     browser.wait_for(&format!("return one('button', '{part}').ariaPressed === 'true'")).map(|_| ())
@@ -97,7 +97,7 @@ fn type_line(browser: &Browser, line: &str) -> Outcome {
     browser.js_with(submit, &[json!(line)]).map(|_| ())
 }
 
-/// Lets the opening scene's producer send a record every three seconds.
+/// Makes the opening scene's producer send a record every three seconds.
 fn keep_sending(browser: &Browser) -> Outcome {
     browser.click("one('checkbox', '', hits('producer')[0])")?;
     browser.wait_for("return one('checkbox', '', hits('producer')[0]).checked").map(|_| ())
@@ -111,7 +111,7 @@ fn time(browser: &Browser) -> Result<i64, String> {
     state(browser)?["time"].as_f64().map(|t| t as i64).ok_or_else(|| "a state without a time".into())
 }
 
-/// Skips some seconds of cluster time.
+/// Advances simulated time by `seconds`, and returns the new time in microseconds.
 fn pass(browser: &Browser, seconds: i64) -> Result<i64, String> {
     let until = time(browser)? + seconds * SECOND;
     browser.js_with("playground.seek(arguments[0])", &[json!(until)])?;
@@ -142,14 +142,14 @@ fn is_as_natively(browser: &Browser, native: &mut Lab) -> Outcome {
     ensure(here == json!(hash), || format!("the state's hash is {hash} natively, and {here} here"))
 }
 
-/// A number in a state, by its JSON pointer.
+/// The number at a JSON pointer in `state`, or -1 if there is none.
 fn number(state: &Value, pointer: &str) -> i64 {
     state.pointer(pointer).and_then(Value::as_f64).map_or(-1, |n| n as i64)
 }
 
 #[test]
 fn loads_cleanly_from_its_own_origin() -> Outcome {
-    // Why: errors in the console, violations of the security policy and requests to other hosts each break the page for somebody.
+    // Why: console errors, content security policy violations and requests to other hosts each break the page for some users.
     let (browser, site) = open(&Options::default())?;
     ensure(browser.js("return hits('p').length")? == json!(4), || "the page doesn't show four partitions".into())?;
     ensure(browser.js("return hits('r').length")? == json!(12), || "the page doesn't show twelve replicas".into())?;
@@ -167,7 +167,7 @@ fn loads_cleanly_from_its_own_origin() -> Outcome {
 
 #[test]
 fn scenarios_hold_in_wasm() -> Outcome {
-    // Why: the native tests say nothing about the page unless both give the same answers.
+    // Why: the native tests only cover the page if wasm gives the same results.
     let (browser, _site) = open_paused()?;
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
     let mut files = Vec::new();
@@ -200,7 +200,7 @@ fn scenarios_hold_in_wasm() -> Outcome {
 
 #[test]
 fn wasm_lives_the_same_run() -> Outcome {
-    // Why: shared links and all comparisons with native runs depend on it.
+    // Why: shared links and all comparisons with native runs rely on wasm and native runs being identical.
     let (browser, _site) = open_paused()?;
     let here = browser.js("return playground.fingerprint()")?;
     let native = format!("{:016x}", golden::golden_run());
@@ -209,10 +209,10 @@ fn wasm_lives_the_same_run() -> Outcome {
 
 #[test]
 fn a_cluster_in_the_console_is_another_run() -> Outcome {
-    // Why: people get three controllers or ZooKeeper with a `cluster` command, and should not lose their run by it.
+    // Why: users get three controllers or ZooKeeper with a `cluster` command, which must not discard their current run.
     let (browser, _site) = open_paused()?;
     let submit = |line: &str| type_line(&browser, line);
-    // A refused command says what is wrong, and the run stays.
+    // A rejected command shows an error and leaves the run unchanged.
     submit("cluster brokers=0")?;
     browser
         .wait_for("return /0/.test(document.getElementById('console-error')?.textContent ?? '') && !!playground.state().topics.orders")?;
@@ -225,8 +225,8 @@ fn a_cluster_in_the_console_is_another_run() -> Outcome {
 
 #[test]
 fn what_if_measures_and_then_does() -> Outcome {
-    // Why: people want to know what happens to their clients if these brokers die now. The table answers that, and a click makes exactly that row
-    // happen.
+    // Why: users want to know what happens to their clients if these brokers die now. The table shows that, and a click applies exactly
+    // that row's failure.
     let (browser, _site) = open_paused()?;
     keep_sending(&browser)?;
     browser.click("one('button', 'What if')")?;
@@ -247,14 +247,14 @@ fn what_if_measures_and_then_does() -> Outcome {
     browser.wait_for("return section('Impact on clients')?.textContent.includes('p1')").map(|_| ())
 }
 
-/// What the user does in `main_job`, with the time of each action.
+/// The commands that the user issues in the failover test, with the time of each.
 struct Acts(Vec<(i64, &'static str)>);
 
 #[test]
 fn main_job() -> Outcome {
-    // Why: this is what the page is for: send a record, see it arrive, kill the leader, see a new one elected, and lose nothing.
+    // Why: this is the page's main use case: send a record, see it arrive, kill the leader, see a new one elected, and lose nothing.
     let (browser, _site) = open_paused()?;
-    // What is due at the instant where the opening scene ends may have happened or not.
+    // Move past the instant where the opening scene ends: events due at that instant may or may not have run.
     pass(&browser, 1)?;
     let mut acts = Acts(Vec::new());
 
@@ -374,7 +374,7 @@ fn keyboard_alone() -> Outcome {
     browser.wait_for("return playground.state().brokers['1'].running === false")?;
     browser.press(&["k"])?;
     browser.wait_for("return playground.state().brokers['1'].running === true")?;
-    // A slash unfolds the console.
+    // The slash key opens the console.
     browser.press(&["/"])?;
     browser.wait_for("return document.activeElement.id === 'console'")?;
     // Tab reaches every kind of control, and each has a visible focus ring.
@@ -401,7 +401,8 @@ fn keyboard_alone() -> Outcome {
     Ok(())
 }
 
-/// Counts the pixels that the focus changes with a contrast of at least 3, and those of the element's outline. Removes the focus.
+/// Returns the number of pixels that the focus changes with a contrast ratio of at least 3, and the element's perimeter in pixels. Removes
+/// the focus.
 fn focus_ring(browser: &Browser) -> Result<(i64, i64), String> {
     const COUNT: &str = "
         const [focused, blurred] = await Promise.all([...arguments].map(async (png) => {
@@ -431,7 +432,7 @@ fn focus_ring(browser: &Browser) -> Result<(i64, i64), String> {
 
 #[test]
 fn languages_and_themes() -> Outcome {
-    // Why: the page follows the browser's language and theme, and keeps what the user chooses instead.
+    // Why: the page follows the browser's language and theme, but remembers the user's own choice.
     let (browser, _site) = open(&Options { language: "ko-KR", dark: true, ..Options::default() })?;
     ensure(browser.js("return document.documentElement.lang")? == json!("ko"), || {
         "the page is not in the browser's language, Korean".into()
@@ -458,9 +459,9 @@ fn less_motion_starts_paused() -> Outcome {
     let (browser, _site) = open(&Options { still: true, ..Options::default() })?;
     browser.click("one('button', 'Send')")?;
     let (before, playing) = (time(&browser)?, state(&browser)?["playing"].clone());
-    ensure(playing == json!(false), || "time runs".into())?;
+    ensure(playing == json!(false), || "playback is running".into())?;
     std::thread::sleep(std::time::Duration::from_millis(500));
-    ensure(time(&browser)? == before, || "time went on".into())
+    ensure(time(&browser)? == before, || "time advanced while paused".into())
 }
 
 #[test]
@@ -488,16 +489,16 @@ fn the_api_answers_when_the_playhead_is_there() -> Outcome {
     }
     let again = state(&browser)?;
     ensure(here == again, || format!("seeking back and forth changed\n{here}\nto\n{again}"))?;
-    // Leaving a run rejects the answers that are still pending.
+    // Leaving a run rejects the promises that are still pending.
     browser.js("window.left = null; playground.apply('wait 3s').then(() => { window.left = 'answered' }, (error) => { window.left = error.message })")?;
     tool(&browser, "Start over")?;
     let left = browser.wait_for("return window.left")?;
-    ensure(left.as_str().is_some_and(|why| why.contains("was left")), || format!("a run that is left answers {left}"))
+    ensure(left.as_str().is_some_and(|why| why.contains("was left")), || format!("after leaving the run, the pending call returned {left}"))
 }
 
 #[test]
 fn the_log_follows_the_playhead() -> Outcome {
-    // Why: after seeking, the reader wants to see the newest fact.
+    // Why: after seeking, the user wants to see the newest fact.
     let (browser, _site) = open_paused()?;
     unfold(&browser, "Events")?;
     keep_sending(&browser)?;
@@ -509,17 +510,17 @@ fn the_log_follows_the_playhead() -> Outcome {
         let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
         ensure((-300.0..4.0).contains(&hidden), || format!("{hidden} px of newer facts are out of sight after {seconds} s"))?;
     }
-    // A reader who has scrolled up stays there.
+    // If the user has scrolled up, the scroll position is kept.
     browser.js("one('region', 'Events', one('region', 'Events')).scrollBy(0, -100_000)")?;
     pass(&browser, 1)?;
     browser.js("return new Promise((done) => setTimeout(done, 300))")?;
     let hidden = browser.js(below)?.as_f64().unwrap_or(-1.0);
-    ensure(hidden > 100.0, || "the log jumped away from its reader".into())
+    ensure(hidden > 100.0, || "the log lost the user's scroll position".into())
 }
 
 #[test]
 fn opens_without_a_network() -> Outcome {
-    // Why: the page must work on a train once it was loaded.
+    // Why: once loaded, the page must work offline.
     let (browser, site) = open(&Options::default())?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
     browser.wait_for("return caches.keys().then((names) => names.length > 0)")?;
@@ -538,7 +539,7 @@ fn opens_without_a_network() -> Outcome {
 
 #[test]
 fn says_when_the_program_cannot_be_loaded() -> Outcome {
-    // Why: without a message, people would wait in front of a still picture.
+    // Why: without a message, users would keep waiting in front of the placeholder picture.
     let site = Site::serve(&site())?;
     let browser = Browser::start(&Options::default())?;
     browser.block("*/app*.js")?;
@@ -548,7 +549,7 @@ fn says_when_the_program_cannot_be_loaded() -> Outcome {
 
 #[test]
 fn fits_every_width() -> Outcome {
-    // Why: nobody should scroll sideways to read, on a phone or with the page enlarged four times.
+    // Why: users should not have to scroll sideways, on a phone or at 400% zoom.
     for language in ["en-US", "ko-KR"] {
         let (browser, _site) = open(&Options { language, ..Options::default() })?;
         for (width, height) in [(1440, 900), (1024, 768), (768, 1024), (360, 780), (320, 640)] {
@@ -558,7 +559,7 @@ fn fits_every_width() -> Outcome {
             let (content, window) = (number(&fits, "/0"), number(&fits, "/1"));
             ensure(content <= window, || format!("{language} at {width}: {content} px of content in {window} px"))?;
             let stands = browser.js("return hits('b').length")?;
-            ensure(stands == json!(3), || format!("{language} at {width}: {stands} brokers stand"))?;
+            ensure(stands == json!(3), || format!("{language} at {width}: {stands} brokers are drawn"))?;
         }
     }
     Ok(())
@@ -615,7 +616,7 @@ fn a_panic_shows_what_replays_it() -> Outcome {
 
 #[test]
 fn a_fail_over_says_what_is_safe() -> Outcome {
-    // Why: everybody wants to know whether an acknowledged record survived the failover. The scene says so beside the record.
+    // Why: users want to know whether an acknowledged record survived the failover. The scene shows this beside the record.
     let (browser, _site) = open_paused()?;
     browser.click("one('button', 'Send')")?;
     pass(&browser, 2)?;
@@ -631,7 +632,7 @@ fn a_fail_over_says_what_is_safe() -> Outcome {
 
 #[test]
 fn what_was_explained_can_be_read_again() -> Outcome {
-    // Why: whoever missed a sentence, doesn't know a word of it, or went back to see what happened, must find the way by themselves.
+    // Why: users who missed a caption, do not know one of its terms, or rewound the run must find their way without help.
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.apply('kill 3')")?;
     browser.wait_for("return /controller does not know it yet/.test(caption().textContent)")?;
@@ -648,7 +649,7 @@ fn what_was_explained_can_be_read_again() -> Outcome {
 
 #[test]
 fn a_write_that_waits_says_for_what() -> Outcome {
-    // Why: its leader lives, so the scene alone doesn't explain it.
+    // Why: the partition's leader is alive, so the scene alone does not explain why the write is waiting.
     let (browser, _site) = open_paused()?;
     for broker in [2, 3] {
         browser.click(&format!("hit('power/{broker}')"))?;
@@ -691,7 +692,7 @@ fn a_lost_record_is_told_and_explained() -> Outcome {
     }
     browser.js("playground.seek(playground.state().time + 10_000)")?;
     browser.wait_for("return !!one('button', '1 lost after ack')")?;
-    // The counter leads to the record, and the record to the clicks.
+    // The counter links to the record, and the record's "Why?" chain lists the user's commands.
     browser.click("one('button', '1 lost after ack')")?;
     browser.click("one('button', 'orders-1@', one('complementary', 'Details'))")?;
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('Lost after acknowledgement')")?;
@@ -701,9 +702,9 @@ fn a_lost_record_is_told_and_explained() -> Outcome {
         ensure(lines.contains(&part), || format!("{part:?} is missing in {lines:#?}"))?;
     }
     ensure(lines.last().is_some_and(|last| last.contains("elects broker-3 to lead orders-1")), || {
-        format!("it ends otherwise: {lines:#?}")
+        format!("the chain does not end with the election: {lines:#?}")
     })?;
-    // The scene and the timeline show the same numbers, and each line leads to its instant.
+    // The scene and the timeline show the same step numbers, and clicking a step seeks to its instant.
     for place in ["Cluster", "Timeline"] {
         let count = browser.js(&format!("return one('group', '{place}').querySelectorAll('[data-step]').length"))?;
         ensure(count == json!(lines.len()), || format!("{count} numbers in {place} for {} lines", lines.len()))?;
@@ -736,7 +737,7 @@ fn the_sheet_grows_without_dragging() -> Outcome {
         let now = part(&browser)?;
         ensure((least..=most).contains(&now), || format!("{button}: {now} of the window, not {least} to {most}"))?;
     }
-    // Shut, it stands below the dock.
+    // When closed, the sheet is below the dock.
     browser.click(handle)?;
     browser.wait_for(
         "return one('complementary', 'Details').getBoundingClientRect().top >= one('group', 'Timeline').getBoundingClientRect().bottom",
@@ -751,7 +752,7 @@ fn the_sheet_grows_without_dragging() -> Outcome {
 
 #[test]
 fn every_way_leads_back_to_the_cluster() -> Outcome {
-    // Why: on a phone the views have no tabs. Whoever went to Keys was stuck there, and Back left the site.
+    // Why: on a phone the views have no tabs. Users used to get stuck in the Keys view, and Back left the site.
     let (browser, _site) = open_paused()?;
     browser.resize(360, 780)?;
     let is_shown = |there: bool| format!("return !!section('Where do my keys go?') === {there}");
@@ -776,7 +777,7 @@ fn the_lens_opens_what_is_too_small() -> Outcome {
          field.dispatchEvent(new MouseEvent('click', { bubbles: true, clientX: b.left + b.width * 0.6, clientY: b.top + 2 }))")?;
     browser.wait_for("return !!document.querySelector('[role=gridcell][tabindex=\"0\"]')")?;
     let at = browser.js("const cell = document.querySelector('[role=gridcell][tabindex=\"0\"]'); cell.focus(); return cell.dataset.hit")?;
-    // A page has about forty columns, so fifty steps lead to the next one.
+    // A page of the grid has about forty columns, so fifty key presses reach the next page.
     browser.press(&[key::RIGHT; 50])?;
     browser.wait_for(&format!(
         "return document.activeElement.getAttribute('role') === 'gridcell' && document.activeElement.dataset.hit !== {at}"
@@ -807,7 +808,7 @@ fn every_fault_has_a_key_and_a_row() -> Outcome {
     pass(&browser, 12)?;
     browser.press(&["d"])?;
     browser.wait_for("return playground.state().brokers['1'].running === false")?;
-    // A link: slow, lossy, cut one way, then the other, healed. Rows and keys do the same.
+    // A link: slow, lossy, cut one way, then the other, healed. Buttons and shortcuts have the same effect.
     browser.press(&["n", "d"])?;
     browser.wait_for(&on(1))?;
     browser.press(&["l"])?;
@@ -826,7 +827,7 @@ fn every_fault_has_a_key_and_a_row() -> Outcome {
 
 #[test]
 fn a_click_on_a_link_only_selects_it() -> Outcome {
-    // Why: people click a thin line to learn what it is, and a cut network is a surprise.
+    // Why: users click a thin line to find out what it is, and do not expect that to cut the link.
     let (browser, _site) = open_paused()?;
     browser.js("hit('l/1/2').dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('1 ↔ 2')")?;
@@ -837,7 +838,8 @@ fn a_click_on_a_link_only_selects_it() -> Outcome {
 
 #[test]
 fn the_control_plane_has_a_view() -> Outcome {
-    // Why: operators first ask who the active controller is, how far everybody has read, and whose session is about to expire.
+    // Why: operators first ask which controller is active, how far each node has read the metadata log, and which session is about to
+    // expire.
     let (browser, _site) = open_paused()?;
     browser.js("hits('c')[0].dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return all('rowheader', '', one('table', 'metadata log')).length === 4 && all('listitem', '', one('list', 'Sessions')).length === 3")?;
@@ -897,7 +899,7 @@ fn a_pasted_cluster_is_loaded() -> Outcome {
     browser.wait_for("return !!one('textbox', 'Pasted text')")?;
     let scripts = browser.js("return all('listitem', '', one('list', 'Commands')).map((script) => script.textContent).join('\\n')")?;
     ensure(scripts.as_str().is_some_and(|text| text.contains("bin/kafka-topics.sh --bootstrap-server $B --create")), || {
-        format!("this run taken away: {scripts}")
+        format!("the exported commands are: {scripts}")
     })?;
     let pasted = "Topic: orders PartitionCount: 2 ReplicationFactor: 2 Configs: min.insync.replicas=1\\n\
                   Topic: orders Partition: 0 Leader: 102 Replicas: 101,102 Isr: 101;102\\n\

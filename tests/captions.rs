@@ -1,12 +1,13 @@
-//! The sentences below the rack never say anything false about loss, leaders or the ISR.
+//! Checks that the captions below the scene never say anything false about data loss, leaders or the ISR.
 //!
-//! Users judge by them whether their data is safe. The test reads them as a user would and compares them with logs, metadata and the responses
-//! that producers got, because asking `RecordLedger`, which the sentences come from, would repeat its mistakes.
+//! Users rely on the captions to judge whether their data is safe. The test parses the caption text and compares it with the logs, the
+//! metadata and the responses that producers received. It does not use `RecordLedger`: the captions are derived from it, so the test would
+//! repeat its mistakes.
 
-use kafka_playground::kafka::protocol::Api;
 use crate::stock_clients::{batch, produce_to};
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::metadata::registration::PartitionRegistration;
+use kafka_playground::kafka::protocol::Api;
 use kafka_playground::kafka::record::{Record, RecordBatch, RecordId, Records, TopicPartition};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
@@ -24,13 +25,13 @@ use std::rc::Rc;
 use std::thread;
 
 const RUNS: u64 = 1_000;
-/// Steps per run, all with faults.
+/// The number of simulation steps per run. Faults are injected throughout.
 const STEPS: u64 = 500;
 
-/// Phrases of sentences that only come up when nothing has happened for a while. With so many faults there may be no run that says them.
+/// Phrases of captions that appear only after a quiet period. Faults are so frequent here that possibly no run shows them.
 const RARE: &[&str] = &[" acknowledged records are lost, among", " no longer leads ", " under-replicated"];
 
-/// What a user could know who saw every log, and every response that producers got.
+/// The ground truth that captions are checked against, collected from every log and every response that producers received.
 #[derive(Clone, Default)]
 struct Witness {
     acknowledged: BTreeMap<TopicPartition, BTreeMap<RecordId, i64>>,
@@ -39,13 +40,13 @@ struct Witness {
     elections: BTreeMap<TopicPartition, Election>,
     /// Records that a deposed leader appended after the next one had taken over.
     too_late: BTreeSet<RecordId>,
-    /// The records of the program outside, by where leaders appended them.
+    /// The stock client's records, keyed by the partition, leader epoch and offset at which a leader appended them.
     outside: BTreeMap<(TopicPartition, i32, i64), RecordId>,
-    /// How many of its requests have no answer.
+    /// The number of the stock client's requests that have no response yet.
     unanswered: usize,
-    /// Since when it has waited for acks and got none.
+    /// The time since which the stock client has been waiting for acks without receiving any.
     no_ack_since: Option<Micros>,
-    /// The partitions as they were a step ago.
+    /// The partition registrations as of the previous step.
     before: BTreeMap<TopicPartition, PartitionRegistration>,
     seen: usize,
 }
@@ -55,12 +56,12 @@ struct Witness {
 struct Election {
     leader: i32,
     epoch: i32,
-    /// The records that went missing in it, or whose ack came later.
+    /// The acknowledged records that this election lost, including those whose ack arrived after it, with their offsets.
     gone: BTreeMap<RecordId, i64>,
     /// The broker whose session had expired.
     expired: Option<i32>,
     was_in_sync: bool,
-    /// Whether every replica before it in the assignment is out of sync or not in the cluster.
+    /// Whether every replica ahead of the new leader in the assignment is out of sync or not active.
     came_first: bool,
 }
 
@@ -89,7 +90,7 @@ fn has(world: &World, broker: i32, partition: &TopicPartition, record: RecordId,
 fn record_at(world: &World, broker: i32, partition: &TopicPartition, offset: i64) -> Option<RecordId> {
     let log = world.brokers.get(&broker)?.log(partition)?;
     let identity = |batch: &RecordBatch, record: &Record| match &batch.records {
-        // Each batch from outside has one record, and no two are the same.
+        // Each batch of the stock client has one record, and all of them differ, so the CRC identifies the record.
         Records::Sent(sent) => Some(RecordId { producer: -1, number: sent.crc() }),
         Records::Simulated(_) => record.id,
     };
@@ -97,7 +98,7 @@ fn record_at(world: &World, broker: i32, partition: &TopicPartition, offset: i64
     all.find(|(at, _)| *at == offset)?.1
 }
 
-/// A program outside of the simulation that writes with acks=all, wherever the leader is. It waits for no answer.
+/// A stock client that produces to the current leader with acks=all and does not wait for responses.
 #[derive(Default)]
 struct Program {
     connection: u64,
@@ -113,7 +114,7 @@ impl Program {
         let connect = Outside::Connect { connection, client: "program".into(), broker, library: None };
         let close = connection.checked_sub(8).map(|connection| Outside::Close { connection });
         for input in [connect, Outside::Request { connection, call: 0, request }].into_iter().chain(close) {
-            lab.apply(&Command::Outside(input)).expect("nothing from outside is refused");
+            lab.apply(&Command::Outside(input)).expect("commands of stock clients are never refused");
         }
     }
 }
@@ -141,7 +142,7 @@ impl Witness {
                     self.outside.extend(outside.map(|record| ((partition.clone(), *leader_epoch, *base_offset), record)));
                     let records: Vec<RecordId> = records.iter().copied().chain(outside).collect();
                     let is_late = self.elections.get(partition).is_some_and(|election| *leader_epoch < election.epoch);
-                    // Its producer may have sent it to the new leader too.
+                    // The producer may have sent the record to the new leader too.
                     self.too_late.retain(|record| !records.contains(record));
                     self.too_late.extend(records.iter().filter(|_| is_late));
                 }
@@ -163,7 +164,7 @@ impl Witness {
                     let before = self.missing.insert(partition.clone(), missing.clone()).unwrap_or_default();
                     let gone = missing.into_iter().filter(|(record, _)| !before.contains_key(record));
                     let election = self.elections.entry(partition.clone()).or_default();
-                    // The same leader in a new epoch has lost nothing since.
+                    // If only the epoch changed, the leader's earlier losses still belong to this election.
                     if election.leader != entry.node.0 {
                         election.gone.clear();
                     }
@@ -179,7 +180,7 @@ impl Witness {
         self.seen = lab.happened();
     }
 
-    /// Somebody was told that a record is stored.
+    /// Notes that a producer received an ack for `record` at `offset`, and marks the record as missing if the leader lacks it.
     fn acked(&mut self, world: &World, partition: &TopicPartition, record: RecordId, offset: i64) {
         self.acknowledged.entry(partition.clone()).or_default().insert(record, offset);
         // The response of a dead leader can arrive after the next election.
@@ -193,12 +194,12 @@ impl Witness {
         }
     }
 
-    /// Says what is wrong with a sentence, if anything.
+    /// Returns the first false claim in the caption `said`, if any. Marks in `heard` which of the known phrases the caption contains.
     fn refute(&self, world: &World, said: &str, heard: &mut BTreeMap<&'static str, bool>) -> Option<String> {
         let words: Vec<&str> = said.split([' ', ',', '.', ':', ';']).filter(|word| !word.is_empty()).collect();
         let broker = |word: &str| word.strip_prefix("broker-").and_then(|id| id.parse::<i32>().ok());
         let brokers: Vec<i32> = words.iter().filter_map(|word| broker(word)).collect();
-        // Some sentences name the leader after those who left.
+        // Some captions name the leader after the brokers that left the ISR.
         let left: Vec<i32> =
             said.split(" left the ISR").next().into_iter().flat_map(|text| text.split([' ', ','])).filter_map(broker).collect();
         let count = words.iter().find_map(|word| word.parse::<usize>().ok());
@@ -290,7 +291,7 @@ fn fault(rng: &mut Rng) -> String {
     }
 }
 
-/// Clusters that elect differently.
+/// Cluster and topic options for clusters with different leader election rules.
 const CLUSTERS: &[[&str; 2]] = &[
     ["elr=off", "unclean.leader.election.enable=true min.insync.replicas=1"],
     ["", "min.insync.replicas=2"],
@@ -316,7 +317,7 @@ fn opened([cluster, topic]: [&str; 2]) -> Lab {
     lab
 }
 
-/// Reads all sentences of these runs. Returns of each phrase whether it was said, and the sentences that were false.
+/// Checks every caption in the runs with these seeds. Returns whether each known phrase appeared, and the captions that were false.
 fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<String>) {
     let clusters: Vec<Lab> = CLUSTERS.iter().map(|cluster| opened(*cluster)).collect();
     let (mut heard, mut false_ones) = (BTreeMap::new(), Vec::new());
@@ -352,7 +353,7 @@ fn read(seeds: impl Iterator<Item = u64>) -> (BTreeMap<&'static str, bool>, Vec<
             witness.follow(lab);
             memory.follow(lab.facts());
             let cluster = view(lab.world(), &memory, &ViewOptions::default());
-            // A caption stands for 20 to 60 looks, as long as it is true. The test moves the clock itself.
+            // A caption stays for 20 to 60 frames, provided that it remains true. The test advances the simulation itself.
             let reading = |_: &_| Reading { headline: 400_000, whole: 1_200_000 };
             narrator.play(&mut player, &mut director, Some(0), 20_000);
             let (headline, because) = text::caption(Lang::En, &narrator.refresh(&player, &cluster, &reading), true);
@@ -381,7 +382,7 @@ fn no_sentence_about_loss_leaders_or_the_isr_is_ever_false() {
     }
     let first: Vec<&String> = false_ones.iter().take(10).collect();
     assert!(false_ones.is_empty(), "{} runs say something false: {first:#?}", false_ones.len());
-    // A sentence with other words would no longer be compared with anything.
+    // Every phrase must appear in some run. Otherwise a reworded caption would silently go unchecked.
     let unsaid: Vec<_> = heard.iter().filter(|(phrase, is_said)| !**is_said && !RARE.contains(phrase)).map(|(phrase, _)| phrase).collect();
     assert!(unsaid.is_empty(), "no run says {unsaid:?}");
 }

@@ -1,4 +1,4 @@
-//! The scenario language: commands print to lines that parse to the same command, errors suggest what was meant, and help and Tab know it all.
+//! Tests the scenario language: printed commands parse back, errors suggest corrections, and help and Tab completion cover all commands.
 
 use kafka_playground::world::error::ScenarioError;
 use std::fs;
@@ -84,7 +84,7 @@ const CANONICAL: &[&str] = &[
     "outside 7 connect \"\" 2",
     "outside 7 connect checkout 2 apache-kafka-java 4.4.0",
     "outside 7 close",
-    // If these can't be read any more, no recording of stock clients can.
+    // If these two lines stop parsing, all existing recordings of stock clients do too.
     "outside 7 request 2 Fetch AwDAhD0CgICAAYCAgAEBAAABBm9yZGVycwAHAQoBAQA",
     "outside 1 request 1 Produce AgAAAoCOzhwAAQZvcmRlcnMAT4X0rKABBADQDwIBAQEBTwAAAAAAAAAAAAAAQ_____8CFAs6BQAAAAAAAQAAAAAAAAPoAAAAAAAAA-n__________________wAAAAIQAAAAAmECMQAQAAICAmICMgA",
     "power-loss 1",
@@ -225,7 +225,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
             "on FindCoordinator error COORDINATOR_NOT_AVAILABE",
             "column 26: Found \"COORDINATOR_NOT_AVAILABE\", expected one of \"COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR\". Did you mean \"COORDINATOR_NOT_AVAILABLE\"?",
         ),
-        // An event has no answer that could have an error, and no request that could get lost.
+        // An event has no response that could carry an error, and no request that could be lost.
         ("on LeaderElected orders-0 error UNKNOWN_SERVER_ERROR", "column 27: Found \"error\", expected a command."),
         ("on LeaderElected lose request", "column 30: Found the end of the line, expected a node or client, such as \"broker-1\"."),
         (
@@ -244,7 +244,7 @@ fn errors_say_where_and_suggest_what_was_meant() {
     }
 }
 
-// An English word in a Korean sentence, beside what can be typed, is one that was forgotten.
+// In a Korean error message, an English word outside of quoted input is a missing translation.
 #[test]
 fn errors_are_wholly_korean() {
     let world = Player::open(OPENING).expect("the opening scene");
@@ -306,7 +306,7 @@ fn errors_are_wholly_korean() {
     }
 }
 
-// Whoever types `help` learns the language from it, so every example must work.
+// Users learn the language from `help`, so every example must parse.
 #[test]
 fn help_has_an_example_of_every_command() {
     let all = help(Lang::En, "help").expect("help");
@@ -319,7 +319,7 @@ fn help_has_an_example_of_every_command() {
         assert!(en.len() == examples.len() + 1 && ko.len() == en.len() && en[0] != ko[0], "{en:?}, {ko:?}");
     }
     assert_eq!(help(Lang::En, "kill broker-1"), None);
-    // The console knows one line more, which is no command of a scenario.
+    // The console also accepts `twin`, which is not a scenario command.
     assert!(all.iter().any(|line| line == "twin acks=all"), "{all:?}");
     assert!(help(Lang::Ko, "help twin").is_some_and(|lines| lines.iter().any(|line| line == "twin without kill 1")));
 }
@@ -356,7 +356,7 @@ fn tab_completes_what_the_parser_expects() {
         ("twin ack", "twin acks="),
         ("twin profile=3.4", "twin profile=3.4-kraft "),
         ("twin without ki", "twin without kill "),
-        // Nothing fits, so Tab leaves the field.
+        // No completion matches, so the line is unchanged and Tab moves the focus out of the field.
         ("", ""),
         ("kil bro", "kil bro"),
         ("kill broker-1 ", "kill broker-1 "),
@@ -368,7 +368,7 @@ fn tab_completes_what_the_parser_expects() {
     assert_eq!(completed("").1, "");
 }
 
-// A shared link or the console may contain any text. Some of it is refused, but none may crash the page.
+// A shared link or the console may contain any text. The parser may reject the text, but must never panic.
 #[test]
 fn any_text_is_parsed_or_refused() {
     let pieces = [
@@ -451,14 +451,15 @@ fn scenarios() -> Vec<PathBuf> {
     files
 }
 
-// `cargo xtask record` rewrites these files, and must leave what it doesn't record as it was.
+// `cargo xtask record` rewrites these files, and must leave everything but the recorded output unchanged.
 #[test]
 fn recorded_scenarios_print_byte_for_byte() {
     let files = scenarios();
     assert!(files.len() >= 60, "{} scenarios", files.len());
     for path in files {
         let text = fs::read_to_string(&path).expect("a scenario");
-        let script = Script::parse(&text).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("{}:{line}: {error}", path.display()));
+        let script =
+            Script::parse(&text).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("{}:{line}: {error}", path.display()));
         assert_eq!(script.print(&script.expected()), text, "{}", path.display());
         for step in &script.steps {
             assert_eq!(Command::parse(&step.command.to_string()), Ok(step.command.clone()));

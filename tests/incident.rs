@@ -1,5 +1,5 @@
-//! Logs of real clusters: the state after every offset must be the one that the cluster's controller had.
-//! [`tests/kafka/incidents`](kafka/incidents) says how they were made. `INCIDENT_DIR` selects another folder.
+//! Tests reading the metadata logs of real clusters: the state after every offset must match that of the cluster's controller.
+//! [`tests/kafka/incidents`](kafka/incidents) describes how the logs were recorded. `INCIDENT_DIR` selects another folder.
 
 use kafka_playground::incident::past::Missing;
 use kafka_playground::incident::report::{Gone, Id, Report, Risk};
@@ -23,7 +23,7 @@ fn file(path: &Path) -> File {
     File { path: path.to_string_lossy().into_owned(), data: std::fs::read(path).expect("a file") }
 }
 
-/// The log as it lay on the disk.
+/// Reads the files of an incident's metadata log, as Kafka wrote them to disk.
 fn folder(incident: &Path) -> Vec<File> {
     let entries = std::fs::read_dir(incident.join("__cluster_metadata-0")).expect("a log").map(|entry| entry.expect("an entry").path());
     entries.map(|path| file(&path)).collect()
@@ -35,7 +35,7 @@ fn read(files: Vec<File>) -> Incident {
 
 #[test]
 fn every_state_is_the_one_of_the_cluster() {
-    // Everything else here is told from these states.
+    // Reports and explanations are all derived from these states.
     let mut states = 0;
     for path in incidents() {
         let expected = std::fs::read_to_string(path.join("states.txt")).expect("states");
@@ -49,15 +49,15 @@ fn every_state_is_the_one_of_the_cluster() {
             }
         }
     }
-    println!("{states} states are true");
+    println!("{states} states match");
 }
 
 #[test]
 fn a_folder_and_its_dump_say_the_same() {
-    // People paste a dump where they may not copy files, and must get the same answers.
+    // Users who may not copy the log files paste a dump instead, and must get the same results.
     for path in incidents() {
         let (folder, dump) = (read(folder(&path)), read(vec![file(&path.join("dump.txt"))]));
-        // They were not taken at the very same time, and a last record that says nothing may stand in only one of them.
+        // The folder and the dump were not taken at the same instant, so only one of them may end with a no-op record.
         let said = |incident: Incident| (incident.moments, incident.brokers, incident.topics, incident.configs, incident.unknown);
         assert!(said(folder) == said(dump), "{}", path.display());
     }
@@ -65,7 +65,7 @@ fn a_folder_and_its_dump_say_the_same() {
 
 #[test]
 fn it_goes_on_in_a_simulated_cluster_of_the_same_shape() {
-    // "What if" is worth nothing if the cluster that it starts with is another one.
+    // "What if" is useless if the simulated cluster starts from a different state than the real one.
     let incident = read(folder(&incidents()[0].with_file_name("lost-orders")));
     for offset in [115, 149, 183, 196, 265] {
         let moments = incident.after_offset(offset);
@@ -85,7 +85,7 @@ fn it_goes_on_in_a_simulated_cluster_of_the_same_shape() {
 
 #[test]
 fn what_is_missing_or_broken_is_named() {
-    // Whoever explains an outage must know up to when the report speaks, and which file to fetch again.
+    // A user who investigates an outage must know how far the report reaches, and which file to fetch again.
     let path = incidents()[0].with_file_name("week-old-cluster");
     let without = |name: &str| folder(&path).into_iter().filter(|file| !file.path.ends_with(name)).collect::<Vec<_>>();
     // A later snapshot bridges a missing segment.
@@ -94,10 +94,10 @@ fn what_is_missing_or_broken_is_named() {
     let whole = read(folder(&path));
     assert_eq!(bridged.describe(bridged.after_offset(340)), whole.describe(whole.after_offset(340)));
     assert_eq!(bridged.offsets, whole.offsets);
-    // Without snapshots, nothing is known of the partitions that the records change.
+    // Without a snapshot, the initial state of the partitions that the records change is unknown.
     let only_logs = folder(&path).into_iter().filter(|file| file.path.ends_with(".log")).collect();
     assert_eq!(reader::read(only_logs), Err(Refused::NoSnapshot { from: 190 }));
-    // What stands before a broken byte is told.
+    // The records before a corrupt byte are still read.
     let mut files = folder(&path.with_file_name("lost-orders"));
     let log = files.iter_mut().find(|file| file.path.ends_with(".log")).expect("a log");
     log.data[9_000] ^= 1;
@@ -109,7 +109,7 @@ fn what_is_missing_or_broken_is_named() {
 
 #[test]
 fn the_report_says_what_was_done_to_the_cluster() {
-    // `happened.txt` has the truth; the report must not say more than the log, nor less than what hurt.
+    // `happened.txt` lists what really happened. The report must not claim more than the log shows, nor omit any harm.
     let report = |name: &str| {
         let incident = read(folder(&incidents()[0].with_file_name(name)));
         let report = Report::new(&incident);
@@ -136,7 +136,7 @@ fn neutral_names_leave_no_others() {
 
 #[test]
 fn the_report_is_clear_and_true_for_whoever_reads_it_first() {
-    // Whoever has never seen the page must not read a list of safe partitions as lost ones, nor find another time for the same event elsewhere.
+    // A first-time reader must not mistake a list of safe partitions for lost ones, nor see two different times for the same event.
     let incident = read(folder(&incidents()[0].with_file_name("lost-orders")));
     let said = text::markdown(Lang::En, &incident, &Report::new(&incident));
     for line in [
@@ -146,20 +146,20 @@ fn the_report_is_clear_and_true_for_whoever_reads_it_first() {
         "- 07:11:50.652, 14.7 s: **orders-0…2, clicks-0**\n",
         "broker-1, broker-2 and broker-3 join;",
         "- 07:11:22.013: topic orders was created\n",
-        // Brokers register a moment before they are let in.
+        // Brokers register a moment before they are unfenced.
         "- 07:12:11.007: broker-2 is back\n",
         "- 07:12:33.101: broker-1 is back; 4 new leaders;",
     ] {
         assert!(said.contains(line), "no `{line}` in {said}");
     }
-    // "Why?" knows as much as the report: broker-2 came back as a new process.
+    // "Why?" agrees with the report: broker-2 came back as a new process.
     let steps = why::why(&incident, (0, 0), incident.after_offset(185));
     assert_eq!(steps.first().map(|step| step.cause), Some(Cause::Fenced(2, Gone::Silent, Some(false))));
 }
 
 #[test]
 fn an_outage_can_be_tried_again() {
-    // Whoever wants to know what another setting would have changed needs the cluster before the first failure, and what failed in which order.
+    // To try an outage with other settings, the user needs the cluster before the first failure, and the order in which brokers failed.
     let incident = read(folder(&incidents()[0].with_file_name("lost-orders")));
     let again = simulate::outage(&incident, &Report::new(&incident)).expect("an outage");
     assert_eq!((again.failing.as_slice(), time_of_day(again.time).as_str()), (&[2, 3, 1][..], "07:11:38.262"));
@@ -167,11 +167,11 @@ fn an_outage_can_be_tried_again() {
     let outcome = runner::run(&(again.scenario.clone() + outage));
     assert_eq!(outcome.stopped, None);
     assert!(outcome.world.ledger.lost().next().is_some(), "the same failures lose records again");
-    // Its topics stand in the order of the report.
+    // The scenario lists the topics in the same order as the report.
     assert!(again.scenario.find("topic orders") < again.scenario.find("topic clicks"), "{}", again.scenario);
 }
 
-/// A dump with these records, each a batch of its own: its time in seconds, and what the tool prints of it.
+/// Builds and parses a dump with one batch per record. Each record is given as its time in seconds and the text that the dump tool prints.
 fn dump(records: &[(i64, &str)]) -> Result<Incident, Refused> {
     let mut text = String::new();
     for (offset, (second, record)) in records.iter().enumerate() {
@@ -218,12 +218,12 @@ fn told(incident: &Incident) -> String {
 
 #[test]
 fn a_broker_that_led_nothing_may_have_shut_down_in_order() {
-    // Why: a controller grants such a shutdown at once, so its log shows what it shows of a death. Nobody must look for a crash that never was.
+    // Why: the controller grants such a shutdown immediately, so in the log it looks like a crash. The report must not assert a crash.
     let incident = dump(&[(0, &elected(3001)), (1, &registers(1, 'Q')), (60, &fenced(1, 'Q', 1)), (90, &registers(1, 'g'))]);
     let said = told(&incident.expect("a log"));
     assert!(said.contains("it had crashed or shut down cleanly."), "{said}");
     assert!(!said.contains("actually failed earlier") && !said.contains("heartbeats"), "{said}");
-    // One that led a partition would have asked for a controlled shutdown first.
+    // A broker that led a partition would have requested a controlled shutdown first.
     let incident = dump(&[
         (0, &registers(1, 'Q')),
         (0, &registers(2, 'g')),
@@ -239,21 +239,22 @@ fn a_broker_that_led_nothing_may_have_shut_down_in_order() {
 
 #[test]
 fn silence_means_something_only_of_a_controller_that_writes_while_idle() {
-    // Why: below metadata version 3.3-IV1, an idle cluster writes nothing for hours, and its controller is there all the time.
+    // Why: below metadata version 3.3-IV1, an idle cluster writes nothing for hours even though its controller is up.
     let idle = dump(&[(0, &elected(1)), (1, &registers(1, 'Q')), (3600, &elected(2))]).expect("a log");
     let said = told(&idle);
     assert!(said.contains("took over from") && !said.contains("No controller made a decision"), "{said}");
     let no_op = r#"payload: {"type":"NO_OP_RECORD","version":0,"data":{}}"#;
     let silent = dump(&[(0, &elected(1)), (0, &registers(1, 'Q')), (1, no_op), (2, no_op), (32, &elected(2))]).expect("a log");
     assert!(told(&silent).contains("No controller made a decision for 30 s."), "{}", told(&silent));
-    // It writes every minute, so half a minute tells nothing.
+    // This controller writes a no-op record every minute, so a gap of 30 s proves nothing.
     let seldom = dump(&[(0, &elected(1)), (0, &registers(1, 'Q')), (1, no_op), (61, no_op), (91, &elected(2))]).expect("a log");
     assert!(!told(&seldom).contains("No controller made a decision"), "{}", told(&seldom));
 }
 
 #[test]
 fn a_setting_that_the_log_lacks_is_not_asserted() {
-    // Why: with `min.insync.replicas=2` in `server.properties`, these partitions refused records, which is the opposite story.
+    // Why: with `min.insync.replicas=2` in `server.properties`, which the log doesn't show, these partitions would have rejected writes
+    // instead of running on one copy.
     let records = [(0, registers(1, 'Q')), (0, registers(2, 'g')), (0, TOPIC.into()), (0, PARTITION.into()), (60, changes(r#""isr":[1]"#))];
     let mut records: Vec<(i64, &str)> = records.iter().map(|(time, record)| (*time, record.as_str())).collect();
     records.push((90, TOPIC));
@@ -267,7 +268,7 @@ fn a_setting_that_the_log_lacks_is_not_asserted() {
 
 #[test]
 fn a_rack_that_failed_and_a_topic_that_bears_no_failure_are_named() {
-    // Why: both were in the log of an outage, and its report said neither. Whoever reads it goes and looks at broker-2 and broker-4 in turn.
+    // Why: the log of an outage showed both, but its report mentioned neither. A reader would investigate broker-2 and broker-4 separately.
     let in_rack =
         |broker: i32, process: char, rack: &str| registers(broker, process).replace(r#""rack":null"#, &format!(r#""rack":"{rack}""#));
     let set = r#"payload: {"type":"CONFIG_RECORD","version":0,"data":{"resourceType":2,"resourceName":"t","name":"min.insync.replicas","value":"2"}}"#;
@@ -292,7 +293,7 @@ fn a_rack_that_failed_and_a_topic_that_bears_no_failure_are_named() {
 
 #[test]
 fn brokers_fail_again_in_the_order_of_the_log() {
-    // Why: who goes last decides who can lead, and a whole cluster can go within a millisecond.
+    // Why: the broker that fails last determines which replica can lead, and a whole cluster can fail within a millisecond.
     let incident = dump(&[
         (0, &registers(1, 'Q')),
         (0, &registers(2, 'g')),
@@ -311,7 +312,7 @@ fn brokers_fail_again_in_the_order_of_the_log() {
 
 #[test]
 fn a_dump_of_any_form_is_read_or_named() {
-    // Why: whoever may not copy files has only what the tool printed, with its options and its version.
+    // Why: users who may not copy files have only the dump tool's output, which varies with its options and its version.
     let header = |offset: i64, is_control: bool| {
         format!("baseOffset: {offset} lastOffset: {offset} count: 1 isControl: {is_control} CreateTime: 1700000000000\n")
     };
@@ -320,7 +321,7 @@ fn a_dump_of_any_form_is_read_or_named() {
         let incident = dumped(&format!("{}\n{}{mark}{record}\n", header(0, true), header(1, false))).expect("a whole log");
         assert_eq!((incident.brokers.len(), incident.offsets), (1, Some((0, 1))));
     }
-    // Only what `grep` found, and a dump without `--cluster-metadata-decoder`.
+    // An excerpt from `grep`, and a dump made without `--cluster-metadata-decoder`.
     assert_eq!(dumped(&format!("| offset: 5 {record}\n")), Err(Refused::Excerpt));
     assert_eq!(dumped(&(header(0, true) + &header(1, false))), Err(Refused::NoRecords));
     assert_eq!(dumped("hello\n"), Err(Refused::NoLog { files: 1 }));
@@ -328,7 +329,7 @@ fn a_dump_of_any_form_is_read_or_named() {
 
 #[test]
 fn a_last_leader_that_came_back_lost_nothing() {
-    // Why: "0 partitions may have lost records" above a line about safe ones made people look for the lost ones.
+    // Why: the heading "0 partitions may have lost records" above a line about safe partitions made readers look for lost records.
     let incident = dump(&[
         (0, &registers(1, 'Q')),
         (0, TOPIC),

@@ -1,7 +1,7 @@
-//! The insides of clients, groups and partitions tell the truth: their figures follow from what happened and from the messages, too.
+//! Checks the inside views of producers, transactions and share groups against the facts and messages of random runs.
 //!
-//! Why: people decide by these numbers whether their producer is stuck or their group is done. The views read the nodes' state; here the same
-//! figures are worked out from facts and messages alone, over random runs.
+//! Why: users decide by these numbers whether their producer is stuck or their group is done. The views read the nodes' state; these tests
+//! compute the same numbers independently, from facts and messages alone.
 
 use kafka_playground::kafka::clients::producer::BatchState;
 use kafka_playground::kafka::fact::{Fact, ShareChange};
@@ -18,20 +18,20 @@ use kafka_playground::sim::{Micros, NodeId, SECOND};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// Enough for every record of these runs.
+/// The size limit passed to the views, large enough for every record of these runs.
 const ROOM: usize = 10_000;
 
 fn partition(topic: &str, number: i32) -> TopicPartition {
     TopicPartition::new(&topic.into(), number)
 }
 
-/// Runs a scenario, then random lines among steps; `check` looks after every few steps, with the messages of each step seen by `watch`.
+/// Runs `set_up`, then applies random commands from `lines` at random times. Calls `watch` after every step, and `check` at random
+/// intervals.
 fn storm(seed: u64, set_up: &str, lines: &[&str], mut watch: impl FnMut(&Lab), mut check: impl FnMut(&Lab)) {
-    let mut player =
-        Player::open(&set_up.replace("SEED", &seed.to_string())).unwrap_or_else(|error| panic!("{error}"));
+    let mut player = Player::open(&set_up.replace("SEED", &seed.to_string())).unwrap_or_else(|error| panic!("{error}"));
     let mut rng = Rng::stream(seed, "inside");
     for _ in 0..120 {
-        // What can't be done now is refused, or answered with an exception.
+        // Commands that are invalid in the current state are refused or return an exception.
         let _ = player.line(lines[rng.below(lines.len() as u64) as usize]);
         let until = player.lab.now() + rng.below(700_000) as Micros;
         while player.lab.world().next_at().is_some_and(|next| next <= until) {
@@ -46,12 +46,12 @@ fn storm(seed: u64, set_up: &str, lines: &[&str], mut watch: impl FnMut(&Lab), m
     }
 }
 
-/// What facts say about a producer's records.
+/// The history of a producer's records, reconstructed from facts.
 #[derive(Default)]
 struct Sends {
     /// When each record got its partition.
     sent: BTreeMap<RecordId, (TopicPartition, Micros)>,
-    /// Whether it was acknowledged, and when that was known.
+    /// For each completed record, whether it was acknowledged or failed, and when.
     ended: BTreeMap<RecordId, (bool, Micros)>,
     retried: Vec<(TopicPartition, Micros)>,
 }
@@ -77,7 +77,7 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
     const SET_UP: &str = "cluster brokers=3 seed=SEED replica.lag.time.max.ms=2000\ntopic orders replicas=1,2/2,1 min.insync.replicas=2\n\
                           producer p1 linger.ms=20 delivery.timeout.ms=40000 request.timeout.ms=9000\nwait 8s\n\
                           produce p1 orders partition=0\nproduce p1 orders partition=1\n";
-    // Followers that lag make the leaders refuse, so batches are sent again.
+    // Lagging followers make the leaders reject batches, so the producer retries.
     const LINES: [&str; 8] = [
         "send p1 orders partition=0 value=a count=3",
         "send p1 orders partition=1 value=b",
@@ -90,10 +90,10 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
     ];
     let (mut retrying, mut flying, mut numbered) = (0, 0, 0);
     for seed in 1..=6 {
-        // Produce requests without an answer, by their first record: who has them, and whether the response is on its way.
+        // Pending Produce requests, keyed by their first record: the broker, and whether the response is in flight.
         let open = std::cell::RefCell::new(BTreeMap::<RecordId, (i32, bool)>::new());
         let numbers = std::cell::RefCell::new(BTreeMap::<RecordId, i32>::new());
-        // A broken connection ends the requests sent before, and the next ones wait until there is another.
+        // Brokers whose connection broke. That fails the earlier requests, and later requests wait for a new connection.
         let apart = std::cell::RefCell::new(BTreeSet::<i32>::new());
         let (lost, read) = (std::cell::RefCell::new(BTreeMap::<i32, Micros>::new()), std::cell::Cell::new(0));
         let watch = |lab: &Lab| {
@@ -131,7 +131,7 @@ fn a_producer_s_batches_are_its_sends_and_requests() {
         };
         storm(seed, SET_UP, &LINES, watch, |lab| {
             let node = lab.world().client("p1").expect("a producer");
-            let view = producer::read(lab.world(), node, None, ROOM).expect("its inside");
+            let view = producer::read(lab.world(), node, None, ROOM).expect("the producer view");
             let sends = Sends::of(lab, node);
             let mut seen = BTreeSet::new();
             for row in &view.rows {
@@ -204,9 +204,9 @@ fn a_partition_s_transactions_are_its_appends_and_markers() {
             &LINES,
             |_| {},
             |lab| {
-                let Some(view) = transaction::read(lab.world(), &orders, None, ROOM) else { panic!("seed {seed}: no inside") };
+                let Some(view) = transaction::read(lab.world(), &orders, None, ROOM) else { panic!("seed {seed}: no transaction view") };
                 let transactional = lab.world().client("t1").expect("a producer").0;
-                // Replay the log from facts alone: each offset with its meaning.
+                // Rebuild the log from facts alone, with the kind of content at each offset.
                 let mut log: BTreeMap<i64, Content> = BTreeMap::new();
                 let (mut open, mut ended) = (Vec::<i64>::new(), Vec::<(i64, i64)>::new());
                 let mut high_watermark = 0;
@@ -236,7 +236,7 @@ fn a_partition_s_transactions_are_its_appends_and_markers() {
                 assert_eq!(view.last_stable_offset, stable, "seed {seed} at {}", lab.now());
                 for cell in &view.cells {
                     let told = log[&cell.at.offset];
-                    // A marker counts for readers once the high watermark has passed it.
+                    // A marker takes effect for consumers once the high watermark has passed it.
                     let is_unseen =
                         ended.iter().any(|(first, marker)| (*first..*marker).contains(&cell.at.offset) && *marker >= high_watermark);
                     let told = if is_unseen && matches!(told, Content::Counts | Content::Aborted) && cell.what == Content::Undecided {
@@ -294,12 +294,12 @@ fn a_fenced_producer_is_shown_before_it_knows() {
     assert_eq!(fenced(&format!("{run}produce p1 t value=b\n")), Some("INVALID_PRODUCER_EPOCH"));
 }
 
-/// A record of a share group, as facts tell of it.
+/// The state of a record in a share group, reconstructed from facts.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Shared {
     state: Option<RecordState>,
     deliveries: i32,
-    /// Who has it, since when.
+    /// The member that has acquired the record, and when its lock was last acquired or renewed.
     held: Option<(Rc<str>, Micros)>,
 }
 
@@ -330,7 +330,7 @@ fn a_share_group_s_records_are_what_happened_to_them() {
             |_| {},
             |lab| {
                 let world = lab.world();
-                let view = share::read(lab, &"m".into(), None, ROOM).expect("its inside");
+                let view = share::read(lab, &"m".into(), None, ROOM).expect("the share group view");
                 let mut told: BTreeMap<i64, Shared> = BTreeMap::new();
                 for entry in lab.all_facts().iter().take(lab.happened()) {
                     let Fact::RecordsShared { first_offset, last_offset, member, change, .. } = &entry.fact else { continue };

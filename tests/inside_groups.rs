@@ -1,4 +1,4 @@
-//! The insides of groups, and the view Keys: each figure is worked out again from what the run itself did.
+//! Checks the inside views of groups and the Keys view by recomputing their numbers from the facts of the run.
 
 use kafka_playground::kafka::clients::producer::partitioner::KeyHash;
 use kafka_playground::kafka::fact::Fact;
@@ -22,7 +22,7 @@ fn lived(scenario: &str) -> Lab {
     Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab
 }
 
-/// Members come, go, die and stop polling, a few seconds after one another; then the group has time to settle.
+/// Generates a scenario in which members join, leave, die and stop polling a few seconds apart. Then the group has time to settle.
 fn random_run(seed: u64) -> String {
     let mut rng = Rng::stream(seed, "groups");
     let protocol =
@@ -64,13 +64,13 @@ fn random_run(seed: u64) -> String {
     text + "wait 70s\n"
 }
 
-/// What the facts say about the time since a rebalance began, worked out second by second as they come.
+/// Statistics for the time since a rebalance began, recomputed from the facts.
 #[derive(Debug, Default, PartialEq)]
 struct Again {
     unread: usize,
     longest: Micros,
     stopped: BTreeMap<String, Micros>,
-    /// How many members have so many partitions in the end.
+    /// Maps a number of partitions to the number of members that own that many at the end.
     shares: BTreeMap<usize, usize>,
 }
 
@@ -132,7 +132,7 @@ fn again(lab: &Lab, began: Micros) -> Again {
     result
 }
 
-/// The same commands with another protocol, run on their own.
+/// Runs the commands of `lab` with another group protocol, as an independent run.
 fn with_protocol(lab: &Lab, protocol: GroupProtocol) -> Lab {
     lived(&Twin::whole(lab, Change::Protocol { group: "g".into(), protocol }).expect("members").lab.scenario())
 }
@@ -154,8 +154,8 @@ fn rebalance(lab: &Lab) -> RebalanceInside {
 
 #[test]
 fn the_figures_of_a_rebalance_are_those_of_the_runs() {
-    // Why: people choose a protocol by these figures. So they must be what the facts say, of this run and of the same commands under the
-    // other protocols, which are run here on their own.
+    // Why: users choose a protocol by these numbers. They must match the facts of this run, and those of independent runs of the same
+    // commands under the other protocols.
     let mut compared = 0;
     for seed in 0..24 {
         let lab = lived(&random_run(seed));
@@ -176,7 +176,8 @@ fn the_figures_of_a_rebalance_are_those_of_the_runs() {
 
 #[test]
 fn protocols_are_compared_by_what_the_whole_run_did() {
-    // Why: of five seconds of this run the page concluded that KIP-848 is best. Over the whole run its slow consumers read most records twice.
+    // Why: the page once concluded from five seconds of this run that KIP-848 is best, although over the whole run its slow consumers read
+    // most records twice.
     let mut twice = 0;
     for (seed, process) in [(1, "1s"), (2, "300ms"), (3, "20ms"), (4, "1500ms")] {
         let member = format!("topics=orders group=g auto.offset.reset=earliest process={process} max.poll.interval.ms=10000");
@@ -188,7 +189,7 @@ fn protocols_are_compared_by_what_the_whole_run_did() {
             let other = (!one.is_this_run).then(|| with_protocol(&lab, one.protocol));
             let report = Summary::default().follow(other.as_ref().unwrap_or(&lab), 0).expect("a report");
             let tally = report.client(&Client::Group("g".into())).expect("the group");
-            // A group at rest isn't repeated to the end, and may later wait some microseconds longer.
+            // The comparison stops once the group has settled, so the full run may show a wait that is a few microseconds longer.
             let unread = |tally: &Tally| tally.unread.as_ref().map(Wait::lasts).filter(|lasts| *lasts >= SECOND);
             let figures = |tally: &Tally| (tally.read_twice, tally.out_of_order, unread(tally));
             assert_eq!(figures(&one.tally), figures(tally), "seed {seed}, {:?}", one.protocol);
@@ -200,7 +201,7 @@ fn protocols_are_compared_by_what_the_whole_run_did() {
 
 #[test]
 fn an_eager_rebalance_stops_those_who_keep_their_partitions() {
-    // Why: this is the answer to "why does my group stand still?": one member is busy, and all others wait for it.
+    // Why: this answers "why has my group stalled?": one member is busy, and all other members wait for it.
     let join = "cluster brokers=3\ntopic orders partitions=6 replication=3\nconsumer c1 topics=orders group=g\nconsumer c2 topics=orders group=g\n\
                 wait 20s\npoll c2 off\nwait 1s\nconsumer c3 topics=orders group=g\nwait 7s\npoll c2 on\nwait 20s\n";
     let view = rebalance(&lived(join));
@@ -216,7 +217,7 @@ fn an_eager_rebalance_stops_those_who_keep_their_partitions() {
 
 #[test]
 fn members_are_counted_as_the_facts_share_the_partitions_out() {
-    // Why: "98 of 198 are idle" is a reason to change the assignor, and the rows below say to which.
+    // Why: "98 of 198 are idle" is a reason to change the assignor, and the view's comparison shows which assignor to choose.
     for seed in 0..8 {
         let lab = lived(&random_run(seed));
         let own = GroupProtocol::of(lab.world(), "g").expect("members");
@@ -243,7 +244,7 @@ fn members_are_counted_as_the_facts_share_the_partitions_out() {
 
 #[test]
 fn a_lag_that_grows_is_told_from_one_that_is_just_there() {
-    // Why: only the former needs another consumer.
+    // Why: only a growing lag calls for another consumer.
     let lab = lived(
         "cluster brokers=3\ntopic t partitions=2 replication=3\nproducer p\nconsumer c1 topics=t group=g\nconsumer c2 topics=t group=g\nwait 10s\n\
          rate p t 40/s key=a,b,c,d,e,f\nwait 10s\npoll c1 off\nwait 10s\n",
@@ -256,7 +257,7 @@ fn a_lag_that_grows_is_told_from_one_that_is_just_there() {
 
 #[test]
 fn keys_go_where_the_producers_of_these_clients_send_them() {
-    // Why: people decide by this view whether two of their services may write to one topic, and whether to add partitions.
+    // Why: users decide by this view whether two of their services may write to one topic, and whether to add partitions.
     let keys = Keys::read("acme\nglobex\nacme\n\ninitech\numbrella\n한국\nTT0124\nhooli\nstark\n");
     assert_eq!((keys.records, keys.rows.len(), &*keys.rows[0].key, keys.rows[0].records), (9, 8, "acme", 2));
     for client in CLIENTS {
@@ -282,15 +283,15 @@ fn keys_go_where_the_producers_of_these_clients_send_them() {
 
 #[test]
 fn long_lists_of_keys_are_read() {
-    // Why: people paste what their topic really has.
+    // Why: users paste the real keys of their topics.
     let keys = Keys::read(&Keys::generate("user-{1..10000}"));
     assert_eq!((keys.rows.len(), &*keys.rows[9_999].key), (10_000, "user-10000"));
     let placed = Placed::new(&keys, [KeyHash::Murmur2, KeyHash::Crc32], 12);
-    assert!((8_500..9_700).contains(&placed.differ), "chance lets one key in twelve agree: {}", placed.differ);
+    assert!((8_500..9_700).contains(&placed.differ), "about one key in twelve agrees by chance: {}", placed.differ);
     assert_eq!(Keys::generate("no range"), "no range");
     let most = Keys::read(&"k\n".repeat(MOST_KEYS + 3));
     assert_eq!((most.records as usize, most.left_out), (MOST_KEYS, 3));
-    // Nothing a person types stops the page.
+    // No user input may crash or hang the page.
     for odd in ["", "{", "{1..", "a{5..2}", "{99999999999..1}", "{0..4294967295}"] {
         Placed::new(&Keys::read(&Keys::generate(odd)), [KeyHash::Fnv1a; 2], 0);
     }

@@ -1,4 +1,4 @@
-//! The layout: everything is where the design puts it, at any size and with any number of brokers, partitions and clients.
+//! Tests that the layout matches the design, at any size and with any number of brokers, partitions and clients.
 
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::scene::layout::{Card, Counts, End, Fold, Layout, Plan, Rect, Zoom};
@@ -9,7 +9,7 @@ fn first_visit() -> Counts {
     Counts { brokers: 3, partitions: vec![4], controllers: 1, producers: 1, groups: vec![vec![2, 2], vec![4]], ..Counts::default() }
 }
 
-/// At the design's own sizes, the layout must have the design's own numbers.
+/// At the sizes used in the design, the layout must have exactly the design's coordinates.
 #[test]
 fn the_first_visit_matches_the_design() {
     let wide = Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: first_visit() });
@@ -43,7 +43,7 @@ fn the_first_visit_matches_the_design() {
     assert_eq!(narrow.groups[1].rect, Rect::new(234.0, 408.0, 110.0, 52.0));
 }
 
-/// From 320 px to 4K, with one broker or a hundred.
+/// Covers screens from 320 px to 4K, and clusters from one broker to a hundred.
 #[test]
 fn nothing_overlaps_at_any_size() {
     for (fold, w, h) in [
@@ -97,7 +97,7 @@ fn nothing_overlaps_at_any_size() {
     }
 }
 
-/// Why: with another run beside it, a rack has half the room. All that has a place there must still be seen.
+/// Why: side by side, each run has half the space. Every element must still be visible.
 #[test]
 fn two_racks_have_room_for_both_runs() {
     for (fold, w, h) in [
@@ -130,7 +130,7 @@ fn two_racks_have_room_for_both_runs() {
     }
 }
 
-/// Why: a newcomer must be able to read what a hint points at, and on a phone it once hid two copies of a record.
+/// Why: a new user must be able to see the element that a hint points at. On a phone, a hint once hid two replicas of a record.
 #[test]
 fn hints_cover_nothing() {
     for (fold, w, h) in [
@@ -162,7 +162,7 @@ fn hints_cover_nothing() {
     }
 }
 
-/// Why: names of real topics are longer than their columns. The partition's number is what tells one column from the next.
+/// Why: real topic names are wider than their columns. The partition number must stay, because it distinguishes the columns.
 #[test]
 fn long_names_are_shortened_to_their_room() {
     let partition = TopicPartition::new(&"payments-completed-v2".into(), 11);
@@ -195,7 +195,7 @@ fn zoom_follows_the_width_of_a_column() {
     assert_eq!(zoom(100, &[1000]), Zoom::Pixels);
 }
 
-/// A program outside has no Send button, so its card is lower, and a producer's card gets shorter before it does.
+/// A stock client's card has no Send button, so it needs less height. When space runs out, producers' cards are shortened first.
 #[test]
 fn programs_outside_stand_above_the_producers() {
     let layout = |outside| Layout::new(Plan { fold: Fold::Wide, size: (1116.0, 610.0), counts: Counts { outside, ..first_visit() } });
@@ -218,7 +218,7 @@ fn many_clients_get_shorter_cards() {
     assert_eq!((layout.producer_card, layout.consumer_card), (Card::Short, Card::Short));
 }
 
-/// A thousand columns are too small to read, so the lens must reach each of them.
+/// A thousand columns are too small to read, so the magnifying lens must be able to show each of them.
 #[test]
 fn the_lens_reaches_every_replica() {
     let counts = Counts { brokers: 100, partitions: vec![1000], ..first_visit() };

@@ -1,4 +1,4 @@
-//! All tests that need no browser, as one program: each further one would link the library again.
+//! All tests that need no browser, in one binary, because each additional test binary would link the library again.
 
 mod captions;
 mod grammar;

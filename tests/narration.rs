@@ -1,7 +1,7 @@
-//! The caption describes what the picture shows, at every frame: time waits for it, and the visitor's record comes first.
+//! Tests that the caption describes the picture at every frame: playback waits for the caption, and the visitor's own record has priority.
 //!
-//! The tests read the English sentences as a visitor would, and compare them with the picture, the logs and the facts. They ask neither
-//! `scene::journey` nor `RecordLedger`, which the sentences come from.
+//! The tests parse the English captions and compare them with the picture, the logs and the facts. They use neither `scene::journey` nor
+//! `RecordLedger`, because the captions are derived from those.
 
 use kafka_playground::kafka::errors::ErrorCode;
 use kafka_playground::kafka::fact::Fact;
@@ -26,7 +26,7 @@ use std::path::Path;
 const FRAME: Micros = 20 * MILLISECOND;
 const STREAM: &str = "rate p1 orders 1/3s key=banana,cherry,mango";
 
-/// The lab without its DOM. It calls the library as the page does.
+/// The lab page without its DOM. Calls the library in the same way as the page.
 #[derive(Clone)]
 pub(crate) struct Screen {
     pub(crate) player: Player,
@@ -36,7 +36,7 @@ pub(crate) struct Screen {
     pub(crate) caption: Caption,
     pub(crate) lang: Lang,
     fixed: Option<Rate>,
-    /// How often the page renews what stands, unless the narrator asks for it sooner. A slow machine does so less often.
+    /// How often the page refreshes the view and the caption, unless the narrator asks for it sooner. A slow machine refreshes less often.
     look_every: Micros,
     since_look: Micros,
 }
@@ -86,7 +86,7 @@ impl Screen {
         Rich::sentences([headline, because]).text()
     }
 
-    /// Plays so many real seconds. Returns the captions, each in its last form and with how long it was on the screen.
+    /// Plays for `seconds` of real time. Returns each caption in its final form, with how long it was shown.
     pub(crate) fn watch(&mut self, seconds: i64) -> Vec<(Caption, Micros)> {
         let mut told: Vec<(Caption, Micros)> = Vec::new();
         let headline = |caption: &Caption| text::caption(Lang::En, caption, false).0;
@@ -100,7 +100,7 @@ impl Screen {
         told
     }
 
-    /// The headlines of the next seconds that stay long enough to be read.
+    /// Plays for `seconds` of real time. Returns the headlines that were shown long enough to be read.
     fn story(&mut self, seconds: i64) -> Vec<String> {
         let told = self.watch(seconds).into_iter().filter(|(caption, shown)| *shown >= text::caption_time(self.lang, caption).headline);
         told.map(|(caption, _)| text::caption(Lang::En, &caption, false).0.text()).collect()
@@ -117,7 +117,7 @@ const APPLE: [&str; 5] = [
 
 #[test]
 fn the_newest_record_is_told_step_by_step_to_its_ack() {
-    // Why: after a click on Send, the caption went on about other records, seconds behind the picture.
+    // Why: after a click on Send, the caption used to describe other records, and lagged seconds behind the picture.
     for (lang, before) in
         [(Lang::En, None), (Lang::Ko, None), (Lang::En, Some(STREAM)), (Lang::En, Some("send p1 orders key=lime value=1"))]
     {
@@ -134,7 +134,7 @@ fn the_newest_record_is_told_step_by_step_to_its_ack() {
 
 #[test]
 fn a_stream_does_not_wait_for_captions() {
-    // Why: with seconds of reading for each hop of each record, the lab would crawl.
+    // Why: if playback paused for every hop of every record in a stream, the lab would be far too slow.
     let mut screen = Screen::opening();
     screen.press(STREAM);
     screen.watch(30);
@@ -145,7 +145,7 @@ fn a_stream_does_not_wait_for_captions() {
 
 #[test]
 fn a_lost_message_is_told_with_its_retry() {
-    // Why: the retry is what losing a message teaches, and it was only in the log.
+    // Why: losing a message is meant to demonstrate the retry, which used to appear only in the log.
     for (step, part) in [(0, "A Produce request from p1 was lost."), (3, "The response to a Produce request from p1 was lost.")] {
         let mut screen = Screen::opening();
         screen.press("send p1 orders key=apple value=1");
@@ -164,7 +164,7 @@ fn a_lost_message_is_told_with_its_retry() {
 
 #[test]
 fn a_record_that_waits_for_a_dead_leader_is_told_with_the_election() {
-    // Why: the record has priority, but without the election its story would make no sense.
+    // Why: the record has priority, but its captions make no sense unless the election is narrated too.
     let mut screen = Screen::opening();
     screen.press("kill 2");
     screen.press("send p1 orders key=apple value=1");
@@ -175,7 +175,7 @@ fn a_record_that_waits_for_a_dead_leader_is_told_with_the_election() {
     assert!(places.is_sorted(), "{story:#?}");
 }
 
-/// The visitor's newest record, as the facts tell it.
+/// The state of the visitor's newest record, reconstructed from facts.
 #[derive(Clone, Debug)]
 struct Newest {
     id: RecordId,
@@ -194,7 +194,7 @@ struct Witness {
     seen: usize,
 }
 
-/// What is on the screen in one frame, and the world behind it.
+/// The contents of the screen in one frame, and the world that they were read from.
 struct Picture<'a> {
     world: &'a World,
     view: &'a ClusterView,
@@ -202,7 +202,7 @@ struct Picture<'a> {
 }
 
 impl Picture<'_> {
-    /// Whether a message of this kind is drawn on its way.
+    /// Returns whether a message that matches `is_it` is drawn in flight.
     fn flies(&self, is_it: impl Fn(&FlightView, &Request, Option<&Response>) -> bool) -> bool {
         let drawn = |id: u64| self.flights.iter().find(|drawn| drawn.id == id && !drawn.held && !drawn.unread);
         self.world.messages().any(|(flight, request, response)| drawn(flight.id).is_some_and(|drawn| is_it(drawn, request, response)))
@@ -242,7 +242,7 @@ impl Witness {
         self.seen = player.lab.happened();
     }
 
-    /// Each phrase that a caption may have, and whether it would be true of what the caption names.
+    /// Returns every known caption phrase, and whether it is true for the brokers, partition and record that the caption `said` names.
     fn claims(&self, picture: &Picture, said: &str) -> Vec<(&'static str, bool)> {
         let Picture { view, .. } = picture;
         let words: Vec<&str> = said.split([' ', ',', '.', ':']).collect();
@@ -251,7 +251,7 @@ impl Witness {
         let offset: Option<i64> = words.iter().find_map(|word| word.split_once('@')?.1.parse().ok());
         let mine =
             self.newest.as_ref().filter(|newest| format!("{said} ").replace(['.', ',', ':'], " ").contains(&format!(" {} ", newest.key)));
-        // Other records have an offset or a count. "The record" also stands in reasons.
+        // Captions identify other records by an offset or a count. The key isn't enough: "the record" also appears in explanations.
         let is_other = offset.is_some() || words.windows(2).any(|pair| pair[0].parse::<u32>().is_ok() && pair[1].starts_with("record"));
         let mine = mine.filter(|_| !is_other);
         let named = words.iter().find_map(|word| view.partitions().find(|p| word.split('@').next() == Some(&p.partition.to_string())));
@@ -338,7 +338,7 @@ impl Witness {
         ]
     }
 
-    /// What is wrong with a caption, if anything. Notes which phrases were compared.
+    /// Returns a description of the caption's first error, if any. Adds the phrases that were checked to `compared`.
     fn refute(&self, picture: &Picture, said: &str, compared: &mut BTreeSet<&'static str>) -> Option<String> {
         let mut claims = self.claims(picture, said);
         claims.retain(|(phrase, _)| said.contains(phrase));
@@ -351,7 +351,7 @@ impl Witness {
                 carries(request, None, Some(newest)) && (response.is_some() || picture.world.is_up(flight.to))
             })
         };
-        // Retries that are refused again and again are not told one by one.
+        // Retries that are rejected repeatedly are not narrated individually.
         let is_hopeless = |newest: &Newest| newest.retried && picture.view.partition(&newest.partition).is_some_and(|of| of.under_min_isr);
         match self.newest.as_ref().filter(is_flying).filter(|newest| !is_hopeless(newest)) {
             Some(newest) if !said.contains(&newest.key) => Some(format!("{} is in flight", newest.key)),
@@ -360,7 +360,7 @@ impl Witness {
     }
 }
 
-/// Presses a control of the opening scene, and says which.
+/// Presses a random control of the opening scene. Returns a description of the action.
 fn press_any(screen: &mut Screen, rng: &mut Rng) -> String {
     let world = screen.player.lab.world();
     let line = match rng.below(12) {
@@ -380,12 +380,12 @@ fn press_any(screen: &mut Screen, rng: &mut Rng) -> String {
     line
 }
 
-/// Phrases that need a rare order of presses, or a wait of minutes.
+/// Phrases that appear only after a rare sequence of presses, or after a wait of minutes.
 const RARE: &[&str] = &[" no longer leads ", " has given up on ", " truncated its log of ", " under-replicated.", " is rebalancing"];
 
 #[test]
 fn whatever_is_pressed_the_caption_describes_the_picture() {
-    // Why: visitors press in any order and at any moment, and they believe the caption.
+    // Why: visitors press controls in any order and at any moment, and they trust the caption.
     const RUNS: u64 = 2_000;
     let opening = Screen::opening();
     let (mut compared, mut wrong, mut frames) = (BTreeSet::new(), Vec::new(), 0);
@@ -393,7 +393,7 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
         let mut rng = Rng::stream(seed, "presses");
         let (mut screen, mut script) = (opening.clone(), Vec::new());
         let mut witness = Witness { seen: screen.player.lab.happened(), ..Witness::default() };
-        // At a fixed speed time does not wait, and the caption must hold all the same.
+        // At a fixed speed, playback does not wait for captions, but each caption must still be true.
         screen.fixed = [None, None, None, Some(REAL_TIME / 250), Some(REAL_TIME), Some(3 * REAL_TIME)][rng.below(6) as usize];
         screen.look_every = (100 + 300 * rng.below(2) as i64) * MILLISECOND;
         let mut checked = (0, Caption::NoTopic);
@@ -422,7 +422,7 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
     }
     println!("{frames} different frames");
     assert!(wrong.is_empty(), "{} runs have a false caption:\n{}", wrong.len(), wrong[..wrong.len().min(12)].join("\n"));
-    // A sentence with other words would no longer be compared with anything.
+    // Every phrase must appear in some run. Otherwise a reworded caption would silently go unchecked.
     let mut screen = opening;
     let (view, world) = (screen.view(), screen.player.lab.world());
     let phrases = Witness::default().claims(&Picture { world, view: &view, flights: &[] }, "").into_iter().map(|(phrase, _)| phrase);
@@ -432,7 +432,8 @@ fn whatever_is_pressed_the_caption_describes_the_picture() {
 
 #[test]
 fn no_question_plays_with_a_false_or_hasty_caption() {
-    // Why: while a consumer's assignment was in flight, the caption said that it had nothing to read, which backed the wrong answer.
+    // Why: while a consumer's assignment was in flight, the caption said that the consumer had nothing to read, which supported the wrong
+    // answer.
     let shelf = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("www/questions")).expect("the questions");
     let (mut wrong, mut played) = (BTreeSet::new(), 0);
     for folder in shelf.map(|entry| entry.expect("a folder").path()).filter(|path| path.is_dir()) {
@@ -456,7 +457,7 @@ fn no_question_plays_with_a_false_or_hasty_caption() {
                 wrong.insert(format!("{name}: {said}"));
             }
             if let Some((consumer, _)) = said.split_once(" has nothing to read") {
-                // It is false if partitions are on their way to the consumer.
+                // This caption is false if an assignment is in flight to the consumer.
                 let mut world = screen.player.lab.world().clone();
                 world.advance_to(world.now + 10 * MILLISECOND);
                 let later = view(&world, &Memory::default(), &ViewOptions::default());

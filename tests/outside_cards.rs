@@ -1,6 +1,7 @@
-//! What the page shows of programs outside of the simulation: their cards, why they get no ack, and the sentence about it.
+//! Tests how the page shows stock clients: their cards, the reason for a missing ack, and the caption about it.
 //!
-//! People look here when their own application stands still. It must say no more than requests and answers tell, in the words of the program's log.
+//! Users look here when their application stalls. The page must show only what follows from requests and responses, and use the error names
+//! of the client's own log.
 
 use crate::stock_clients::{Server, produce};
 use kafka_playground::kafka::clients::library::Library;
@@ -33,7 +34,7 @@ fn node(player: &Player, name: &str) -> NodeId {
     player.lab.world().client(name).expect("the client")
 }
 
-// Why: somebody searches the log of the application for what the card says.
+// Why: users search their application's log for the error name on the card.
 #[test]
 fn a_card_names_a_broken_connection_as_the_programs_own_log_does() {
     let mut player = open();
@@ -47,7 +48,7 @@ fn a_card_names_a_broken_connection_as_the_programs_own_log_does() {
     let [group] = &cluster.groups[..] else { panic!("{:?}", cluster.groups) };
     let [worker] = &group.members[..] else { panic!("{:?}", group.members) };
     assert_eq!((&*group.name, &*worker.name, worker.positions.len(), worker.is_outside), ("invoices", "worker-1", 2, true));
-    assert!(cluster.producers.is_empty(), "nobody but itself can send");
+    assert!(cluster.producers.is_empty(), "a stock client has no producer card with a Send button");
 
     let cluster = page(&mut player, 13 * SECOND);
     let checkout = &cluster.outside[0];
@@ -55,17 +56,17 @@ fn a_card_names_a_broken_connection_as_the_programs_own_log_does() {
     let failed = checkout.writes.first().map(|write| &write.outcome);
     assert!(
         matches!(failed, Some(OutcomeView::Failed { error, .. }) if **error == *"NETWORK_EXCEPTION"),
-        "trouble comes first: {failed:?}"
+        "failed writes are listed first: {failed:?}"
     );
     assert!(
         checkout.writes.iter().any(|write| matches!(write.outcome, OutcomeView::Waiting { .. })),
-        "a leader has the others: {checkout:?}"
+        "the other writes are pending at a leader: {checkout:?}"
     );
     let failed = cluster.groups[0].members[0].positions.iter().find_map(|position| position.failed.clone());
     assert_eq!(failed, Some(NoAnswer::Error("_TRANSPORT".into())));
 }
 
-// Why: a name that no log has would send people searching for nothing.
+// Why: if the card showed an error name that the client never logs, users would search their logs without success.
 #[test]
 fn only_known_libraries_have_a_name_for_a_broken_connection() {
     let name = |name: &str, version: &str| Library { name: name.into(), version: version.into() }.broken_connection();
@@ -75,7 +76,7 @@ fn only_known_libraries_have_a_name_for_a_broken_connection() {
     assert_eq!(name("somebody", "1.0"), None);
 }
 
-// Why: "no ack" alone leads to the application, although the cause is in the cluster.
+// Why: "no ack" alone suggests a problem in the application, although the cause is in the cluster.
 #[test]
 fn a_missing_ack_leads_to_the_broker_that_was_killed() {
     let mut player = open();
@@ -97,7 +98,7 @@ fn a_missing_ack_leads_to_the_broker_that_was_killed() {
     assert!(matches!(cluster.outside[0].ack, AckView::Last(..SECOND)), "the next leader answers: {:?}", cluster.outside[0]);
 }
 
-// Why: the timeline is how people find the moment when their application stood still.
+// Why: users find the moment when their application stalled on the timeline.
 #[test]
 fn the_timeline_has_the_records_of_programs_outside() {
     let mut player = open();
@@ -115,7 +116,7 @@ fn the_timeline_has_the_records_of_programs_outside() {
     assert!(marks(11 * SECOND, 13 * SECOND, false) > 0 && marks(11 * SECOND, 13 * SECOND, true) == 0, "{:?}", timeline.marks);
 }
 
-// Why: tests start a client each, and their cards must not push everything else from the picture.
+// Why: test suites start one client per test, and their cards must not crowd out the rest of the picture.
 #[test]
 fn many_short_lived_clients_leave_room() {
     let mut server = Server::new();
@@ -130,10 +131,10 @@ fn many_short_lived_clients_leave_room() {
     server.connect(40, "tool", 1);
     let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
     let names: Vec<&str> = cluster.outside.iter().map(|client| &*client.name).collect();
-    assert_eq!(names, ["service", "test-38", "test-39"], "the last ones stay, so that somebody who ran one sees what became of it");
+    assert_eq!(names, ["service", "test-38", "test-39"], "the most recent clients stay, so that users see their results");
     server.run(2 * SECOND);
     let cluster = view(&server.world, &Memory::default(), &ViewOptions::default());
-    assert!(cluster.outside.iter().any(|client| &*client.name == "tool"), "whoever stays gets a card, whatever it does");
+    assert!(cluster.outside.iter().any(|client| &*client.name == "tool"), "a client that stays connected gets a card, even if it is idle");
     for number in 50..60 {
         server.connect(number, &format!("service-{number}"), 1);
         server.request(number, 1, produce(-1, &["a"]));
@@ -142,7 +143,7 @@ fn many_short_lived_clients_leave_room() {
     assert_eq!((cluster.outside.len(), cluster.more_outside), (4, 10));
 }
 
-// Why: many libraries give all their clients the same name, so one name often stands for a producer and a consumer.
+// Why: many libraries give all their clients the same default name, so a producer and a consumer often share a name.
 #[test]
 fn a_client_that_writes_and_reads_has_a_card_on_each_side() {
     let mut server = Server::new();
@@ -159,7 +160,8 @@ fn a_client_that_writes_and_reads_has_a_card_on_each_side() {
     assert_eq!((&read.partition, read.next, read.lag), (&TopicPartition::new(&"orders".into(), 0), Some(1), 0));
 }
 
-// Why: somebody has healed a link, and their application still stands still. TCP doubles its pause with each retry, which nobody sees.
+// Why: an application can stay stalled after the user has healed a link, because TCP doubles its retransmission timeout with each retry.
+// The caption must explain this delay.
 #[test]
 fn a_healed_link_says_when_the_lost_request_arrives() {
     let mut server = Server::new();

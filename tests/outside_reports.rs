@@ -12,7 +12,7 @@ use kafka_playground::world::account::{Account, ClientReport, Wait};
 use kafka_playground::world::fate::OffsetAndEpoch;
 use kafka_playground::world::script::Script;
 
-// Why: whoever loses records of a real application asks which, whether it had been told that they were safe, and why they are gone.
+// Why: a user whose application loses records wants to know which ones, whether they were acknowledged, and why they were lost.
 #[test]
 fn acknowledged_records_that_are_lost_are_accounted_for() {
     let mut server = Server::new();
@@ -27,7 +27,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     server.run(60 * SECOND);
     server.give("heal");
     server.run(20 * SECOND);
-    assert_eq!(server.told(), "1:1 1:2 1:3", "the client was told that all is well");
+    assert_eq!(server.told(), "1:1 1:2 1:3", "the client got a response to every request");
     let lost: Vec<String> = server.world.ledger.lost().map(|(partition, at)| format!("{partition}@{}", at.offset)).collect();
     assert_eq!(lost, ["orders-0@2", "orders-0@3", "orders-0@4", "orders-0@5"]);
     assert_eq!(server.world.ledger.lost_of(&partition()), 4);
@@ -56,7 +56,7 @@ fn acknowledged_records_that_are_lost_are_accounted_for() {
     }
 }
 
-// Why: whoever kills a broker under their application asks first how long it stood still, and the page counts that from the fault on.
+// Why: a user who kills a broker first asks how long their application stalled, and the page measures that from the time of the fault.
 #[test]
 fn an_outage_holds_up_the_clients_that_were_there_before() {
     let player = Player::open(include_str!("clients/killed.txt")).expect("a run that reaches its end");
@@ -69,7 +69,7 @@ fn an_outage_holds_up_the_clients_that_were_there_before() {
     assert_eq!(waits(since), waits(0));
 }
 
-// Why: people record what their application went through, and later ask what became of its records. The page's tests open the same recording.
+// Why: users record a run of their application, and later ask what happened to its records. The page's tests open the same recording.
 #[test]
 fn a_recorded_run_of_a_stock_client_names_the_records_it_lost() {
     let mut player = Player::open(include_str!("clients/cut-off.txt")).expect("a run that reaches its end");
@@ -85,5 +85,5 @@ fn a_recorded_run_of_a_stock_client_names_the_records_it_lost() {
         }
     }
     let undone = player.undo().map(|command| command.to_string());
-    assert_eq!(undone.as_deref(), Some("heal"), "nobody can take back what the client did later");
+    assert_eq!(undone.as_deref(), Some("heal"), "undo skips the stock client's later requests");
 }

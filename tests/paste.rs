@@ -1,4 +1,4 @@
-//! Pasting the output of Kafka's tools: every line is understood or reported, and the cluster built from it is the one that was pasted.
+//! Tests importing pasted output of Kafka's tools: every line is parsed or reported, and the simulated cluster matches the pasted one.
 
 use kafka_playground::lab::runner;
 use kafka_playground::text::{Lang, in_out};
@@ -25,7 +25,7 @@ fn problem(paste: &Paste, line: usize) -> &Problem {
     }
 }
 
-/// Builds the cluster and compares leaders, replicas, ISRs, ELRs and racks with what was pasted.
+/// Builds the cluster and asserts that its leaders, replicas, ISRs, ELRs and racks match the paste. Returns the scenario.
 fn builds(paste: &Paste) -> String {
     let text = paste.scenario().unwrap_or_else(|| panic!("{:?}", paste.lines));
     let outcome = runner::run(&text);
@@ -59,7 +59,8 @@ fn builds(paste: &Paste) -> String {
     text
 }
 
-// Why: one mistake in a long paste must be easy to find and fix, and must not cost the cluster, which is needed in an outage.
+// Why: one mistake in a long paste must be easy to find and fix. The cluster must still be built, because the user needs it during an
+// outage.
 #[test]
 fn a_bad_line_is_reported_and_can_be_corrected() {
     let paste = read(ORDERS);
@@ -110,7 +111,7 @@ fn a_cluster_in_trouble_is_rebuilt() {
     assert!(builds(&paste).contains(" elr=off"), "{:?}", paste.scenario());
 }
 
-// People paste prompts, old formats, and spaces in place of tabs. None of these is an error.
+// Pasted text may contain shell prompts, old formats, and spaces instead of tabs. None of these is an error.
 #[test]
 fn lines_that_are_no_output_are_ignored() {
     let paste = read(
@@ -199,7 +200,7 @@ fn remarks(paste: &Paste) -> Vec<String> {
     paste.remarks.iter().map(|remark| in_out::remark(Lang::En, remark).text()).collect()
 }
 
-/// Reads a text of which every line must be understood or left out.
+/// Parses `text` and asserts that no line has an error.
 fn whole(text: &str) -> Paste {
     let paste = read(text);
     assert_eq!(paste.wrong(), 0, "{:?}", paste.lines);
@@ -208,7 +209,7 @@ fn whole(text: &str) -> Paste {
 
 #[test]
 fn what_pages_and_terminals_do_to_the_output_does_not_matter() {
-    // Why: most outputs are found in a wiki or a chat, where the tabs are gone and the tools' own messages stand between.
+    // Why: most output is copied from a wiki or a chat, where the tabs are lost and the tools' own messages are mixed in.
     let paste = whole(
         "Created topic t.\n\
          Completed updating config for topic t.\n\
@@ -221,14 +222,14 @@ fn what_pages_and_terminals_do_to_the_output_does_not_matter() {
     );
     assert_eq!((paste.counted(), paste.topics[0].count), (3, Some(2)));
     builds(&paste);
-    // A guess that changes the meaning is worse than none.
+    // A suggested correction that changes the meaning is worse than no suggestion.
     let paste = read("Topic: t PartitionCount: 2x3 ReplicationFactor: 1\n");
     assert_eq!(problem(&paste, 1).instead, None);
 }
 
 #[test]
 fn other_versions_and_makers_of_kafka_are_understood() {
-    // Why: whoever plans an upgrade runs an old version, and its output must be as good as that of the newest.
+    // Why: users who plan an upgrade run an old version, and its output must import as well as that of the newest version.
     let partition = "Topic: t Partition: 0 Leader: 1 Replicas: 1,2,3,4 Isr: 1,2";
     let topic = |configs: &str| whole(&format!("Topic: t PartitionCount: 1 ReplicationFactor: 4 Configs: {configs}\n{partition}\n"));
     let removed = topic("message.timestamp.difference.max.ms=9223372036854775807,min.insync.replicas=2");
@@ -255,7 +256,7 @@ fn other_versions_and_makers_of_kafka_are_understood() {
 
 #[test]
 fn partitions_in_trouble_are_enough() {
-    // Why: in an outage one runs `--under-replicated-partitions`, which prints nothing else.
+    // Why: during an outage, operators run `--under-replicated-partitions`, which prints only those partitions.
     let paste = whole(" Topic: t Partition: 3 Leader: 2 Replicas: 2,3,1 Isr: 2,1\n");
     let text = paste.scenario().expect("a cluster");
     let outcome = runner::run(&format!("{text}describe topic t\n"));
@@ -267,7 +268,7 @@ fn partitions_in_trouble_are_enough() {
 
 #[test]
 fn a_quorum_is_understood_as_the_documentation_prints_it() {
-    // Why: with many controllers, the tool's lists take several lines. A controller without a vote is no broker.
+    // Why: with many controllers, the tool's lists span several lines. A non-voting controller must not be taken for a broker.
     let paste = whole(
         "LeaderId: 3000\n\
          CurrentVoters:    [{\"id\": 3000, \"endpoints\": [\"CONTROLLER://localhost:9093\"]},\n                  \
@@ -283,19 +284,19 @@ fn a_quorum_is_understood_as_the_documentation_prints_it() {
 
 #[test]
 fn remarks_say_what_the_pasted_lines_say() {
-    // Why: "is in no ISR" beside a line that says `Isr: 0` makes people doubt all the rest.
+    // Why: the remark "is in no ISR" beside a line that says `Isr: 0` would make users doubt the whole import.
     let stopped = whole("Topic: t Partition: 0 Leader: none Replicas: 0 Isr: 0\n");
     assert_eq!(remarks(&stopped), ["No leader has broker-0 in its ISR, so it is simulated as stopped"]);
 }
 
 #[test]
 fn every_partition_begins_as_it_was_pasted() {
-    // Why: people decide by the copy of their cluster which broker to start next. A leader or an ISR that was made up misleads them.
+    // Why: users decide from the simulated copy of their cluster which broker to start next. An invented leader or ISR would mislead them.
     let described = |lines: &[&str]| {
         let lines = lines.iter().enumerate().map(|(number, line)| format!("Topic: t Partition: {number} {line}\n"));
         whole(&lines.collect::<String>())
     };
-    // Broker 1 may not lead the first partition, and goes on leading the second.
+    // Broker 1 is not eligible to lead the first partition, but keeps leading the second.
     for isr in ["Isr: 3", "Isr: Elr: 3"] {
         builds(&described(&[&format!("Leader: none Replicas: 3,1 {isr}"), "Leader: 1 Replicas: 2,1 Isr: 2,1"]));
     }
@@ -315,7 +316,7 @@ fn every_partition_begins_as_it_was_pasted() {
 
 #[test]
 fn a_replica_stays_out_of_the_isr_until_its_broker_restarts() {
-    // Why: with empty logs it would join at once, and the trouble that was pasted would be gone before anybody saw it.
+    // Why: the logs are empty, so the replica would rejoin immediately, and the pasted problem would be gone before the user saw it.
     let text =
         whole("Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1\nTopic: t Partition: 1 Leader: 2 Replicas: 2 Isr: 2\n").scenario();
     let text = text.expect("a cluster") + "wait 60s\ndescribe topic t\nstop 2\nstart 2\nwait 5s\ndescribe topic t\n";
@@ -335,7 +336,7 @@ fn brokers_with_high_ids_are_numbered_anew() {
 
 #[test]
 fn one_line_never_costs_the_rest() {
-    // Why: there is always one that nobody has thought of, and it must not keep a cluster from being seen in an outage.
+    // Why: there is always some unexpected line, and it must not keep the user from seeing their cluster during an outage.
     let text = ORDERS.replace("103;101", "103,101");
     for bad in 0..text.lines().count() {
         let lines = text
@@ -351,7 +352,8 @@ fn one_line_never_costs_the_rest() {
 
 #[test]
 fn groups_work_with_a_pasted_topic_of_offsets() {
-    // Why: brokers look for a group by the number of partitions in their configuration, and few clusters paste all fifty.
+    // Why: brokers find a group's coordinator from the configured partition count of `__consumer_offsets`, and few pastes include all fifty
+    // partitions.
     let paste = whole(
         "Topic: __consumer_offsets Partition: 2 Leader: 1 Replicas: 1,2 Isr: 1\nTopic: t Partition: 0 Leader: 2 Replicas: 2,1 Isr: 2,1\n",
     );

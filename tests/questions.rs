@@ -1,4 +1,4 @@
-//! Whoever writes a wrong question is told where and why.
+//! Tests quiz questions and lessons, above all that the author of an invalid question gets an error with the location and the reason.
 
 use kafka_playground::lab::comparison::Contrast;
 use kafka_playground::lab::player::OPENING;
@@ -23,7 +23,7 @@ fn question(texts: &[String; 3]) -> Result<Question, kafka_playground::question:
 
 #[test]
 fn a_wrong_question_is_refused_with_its_place() {
-    // Teachers write questions without this code at hand, so the error has to say what to mend.
+    // Teachers write questions without reading this code, so the error must say how to fix the question.
     let refused = |file: usize, from: &str, to: &str| {
         let mut texts = texts("leader-writes");
         assert!(texts[file].contains(from), "{from}");
@@ -54,7 +54,7 @@ fn a_wrong_question_is_refused_with_its_place() {
 
 #[test]
 fn the_course_teaches_first_and_names_only_what_is_drawn() {
-    // Why: a beginner can't answer a question whose words are new, or one about `apple=2` when the picture shows only offsets.
+    // Why: a beginner can't answer a question that uses unexplained terms, or that mentions `apple=2` when the picture shows only offsets.
     let sections = index::parse(&std::fs::read_to_string(shelf().join("index.txt")).expect("the index")).expect("its sections");
     for folder in sections.iter().flat_map(|section| &section.entries).map(|entry| &entry.folder) {
         let texts = texts(folder);
@@ -75,19 +75,23 @@ fn the_course_teaches_first_and_names_only_what_is_drawn() {
 
 #[test]
 fn what_would_have_saved_the_record_is_shown_beside_its_loss() {
-    // Why: after "it is gone for good" comes "and with acks=all?". At the instant that decides, both runs must show the answer.
+    // Why: after seeing the record lost, the learner asks "and with acks=all?". At the deciding instant, the two runs must show the
+    // difference.
     let run = question(&texts("acks")).and_then(|question| question.run()).expect("a question");
     let mut lab = run.lab.clone();
     lab.seek(run.decided_at);
     let twin = Twin::whole(&lab, run.twin.expect("a comparison")).expect("a producer");
     let compared = twin.compare(&lab);
     assert_eq!(compared.outcomes.map(|outcome| outcome.lost), [1, 0]);
-    assert!(compared.differences.iter().any(|difference| matches!(difference.contrast, Contrast::SentAgain(_))), "it says why");
+    assert!(
+        compared.differences.iter().any(|difference| matches!(difference.contrast, Contrast::SentAgain(_))),
+        "the comparison shows the retry"
+    );
 }
 
 #[test]
 fn the_guide_s_example_holds() {
-    // It is the first question that a teacher copies. The words of another one fit it.
+    // The example is the first question that a teacher copies. The test combines it with the texts of `leader-writes`.
     let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/questions.md")).expect("the guide");
     let example = guide.split("```\n").find(|block| block.contains("\nask ")).expect("an example");
     let fitting = |text: &String| text.lines().filter(|line| !line.starts_with("wrong.")).collect::<Vec<_>>().join("\n");
@@ -98,13 +102,13 @@ fn the_guide_s_example_holds() {
 
 #[test]
 fn any_run_makes_a_draft_that_holds() {
-    // Nobody should have to mend a draft before changing it.
+    // A generated draft must be valid before its author edits it.
     let [(_, scenario), (_, en), (_, ko)] = draft(OPENING).expect("a draft");
     let question = question(&[scenario, en, ko]).expect("a question");
     assert_eq!(question.run().expect("a run").right, Some(0));
 }
 
-/// What a teacher writes in an editor: one language, and a moment that only shows something between two questions.
+/// A lesson as a teacher writes it in the editor: in one language, and with no choices, as a demonstration between two questions.
 const LESSON: &str = "\
 === scenario.txt
 cluster brokers=3
@@ -124,7 +128,7 @@ why: **broker-2**가 이어받았습니다.
 
 #[test]
 fn a_lesson_travels_in_a_link() {
-    // A teacher shows it to a class without building a site, and what was checked must be what the class is asked.
+    // A teacher shares a lesson by link without building a site, and the class must get exactly the lesson that was checked.
     let texts = ["acks", "order"].map(|folder| Texts(texts(folder).map(Some)));
     let text = format!("{}{}{LESSON}", texts[0], texts[1]);
     let link = link_of(&text);
@@ -142,13 +146,13 @@ fn a_lesson_travels_in_a_link() {
     };
     assert_eq!(run(2).right, Some(1));
     let shown = run(3);
-    assert!(shown.right.is_none() && shown.decided_at > shown.asked_at, "it goes on to its end");
+    assert!(shown.right.is_none() && shown.decided_at > shown.asked_at, "a demonstration plays to its end");
     assert_eq!(Texts::of_link(&link, 4), None);
 }
 
 #[test]
 fn a_mistake_in_a_lesson_has_its_line() {
-    // The editor counts the lines of the whole file.
+    // Line numbers in errors must refer to the whole lesson file, as the editor shows it.
     for (from, to, expected) in [
         ("kill 1", "kil 1", "line 7: column 1: Found \"kil\""),
         ("why:", "wyh:", "line 15: found no `why`"),
@@ -164,7 +168,7 @@ fn a_mistake_in_a_lesson_has_its_line() {
 
 #[test]
 fn no_text_breaks_the_reader() {
-    // The page opens questions that strangers wrote. `FUZZ_RUNS` asks for more than a quick look.
+    // The page opens questions from untrusted authors. Set `FUZZ_RUNS` to run more iterations.
     let runs = std::env::var("FUZZ_RUNS").map_or(3_000, |runs| runs.parse().expect("a number"));
     let questions = ["acks", "rolling-restart", "leader-dies"].map(texts);
     let mut rng = Rng::stream(12, "questions");

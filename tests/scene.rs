@@ -1,4 +1,4 @@
-//! The picture: what stands is the cluster's state, and what flies is what the network carries.
+//! Tests the scene: its static elements must match the cluster's state, and its animations must match the messages in the network.
 
 use crate::narration::Screen;
 use kafka_playground::kafka::fact::Fact;
@@ -27,14 +27,14 @@ use kafka_playground::world::command::Describe;
 use kafka_playground::world::describe::describe;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The opening scene with "Keep sending" on, so that there is always something to draw and to tell.
+/// The opening scene with "Keep sending" on, so that there is always traffic to draw and to narrate.
 const OPENING: &str = include_str!("busy.txt");
 
 fn opening() -> Player {
     Player::open(OPENING).expect("the opening scene")
 }
 
-/// A player with everything that a picture needs, like the page.
+/// A player with the state that the page needs to draw the scene.
 struct Page {
     player: Player,
     memory: Memory,
@@ -84,7 +84,7 @@ impl Page {
     }
 }
 
-/// Why: a moving tag once hid the word that says which copy leads.
+/// Why: the label of a record in flight once hid the text that marks the leader replica.
 #[test]
 fn labels_in_flight_cover_no_row() {
     let mut page = Page::open(&OPENING.replace("orders", "payments-completed-v2"));
@@ -178,7 +178,8 @@ fn each_controller_sends_from_its_own_line() {
     assert!(view.controllers.iter().all(|c| c.high_watermark > 0 && c.metadata_offset >= c.high_watermark - 1 && c.epoch > 0));
 }
 
-/// ZooKeeper takes the place of the quorum, and one broker is marked as the controller. Only what that broker sends to itself is not drawn.
+/// ZooKeeper takes the place of the quorum, and one broker is marked as the controller. Every message is drawn, except those that the
+/// controller broker sends to itself.
 #[test]
 fn zookeeper_takes_the_place_of_the_quorum() {
     let mut page = Page::open("cluster brokers=3 profile=3.9-zk zookeeper.session.timeout.ms=4000\ntopic t replicas=3,1,2\nproducer p\n");
@@ -233,7 +234,7 @@ fn flights_are_linear_in_cluster_time() {
     assert_eq!(flight.progress(flight.arrives_at + 5), 1_000_000);
 }
 
-/// Except for the selected message.
+/// Message kinds that are switched off in the legend are not drawn, except for the selected message.
 #[test]
 fn the_legend_hides_kinds() {
     let mut page = Page::open(OPENING);
@@ -246,7 +247,7 @@ fn the_legend_hides_kinds() {
     }
 }
 
-/// Thousands of messages are drawn as rectangles, a hundred thousand as bands with their number.
+/// Thousands of messages are drawn as rectangles, and a hundred thousand as bands labeled with a count.
 #[test]
 fn crowds_are_drawn_as_rectangles_then_as_bands() {
     let mut page = Page::open(OPENING);
@@ -296,7 +297,7 @@ fn crowds_are_drawn_as_rectangles_then_as_bands() {
     assert!(bands.spots.iter().any(|s| s.flight == 7), "the selected message must always be drawn");
 }
 
-/// Before a crash, after it, and back in time.
+/// Checks the view before a crash, after it, and after rewinding.
 #[test]
 fn the_view_matches_the_cluster() {
     let mut page = Page::open(OPENING);
@@ -331,7 +332,7 @@ fn the_view_matches_the_cluster() {
 
 #[test]
 fn a_group_whose_offsets_expired_is_over() {
-    // Every group id has a coordinator, so "no coordinator" would send people looking for a dead broker.
+    // Every group id has a coordinator, so showing "no coordinator" would make users look for a dead broker.
     let run = "cluster brokers=3 offsets.retention.minutes=1 offsets.retention.check.interval.ms=10000\ntopic orders replicas=1,2,3\n\
          consumer c1 topics=orders group=g\nwait 12s\nclose c1\nwait 3m\n";
     assert_eq!(Page::open(run).view().groups.iter().map(|group| group.state).collect::<Vec<_>>(), [Some(GroupState::Dead)]);
@@ -349,7 +350,7 @@ fn a_record_lost_after_acknowledgement_is_counted() {
     assert!(view.producers[0].outcomes.iter().any(|(_, o)| matches!(o, OutcomeView::Lost { .. })), "{:?}", view.producers[0].outcomes);
 }
 
-/// A newcomer must be able to watch a record travel: each hop takes about half a second on screen, and silence passes quickly.
+/// A new user must be able to watch a record travel: each hop takes about half a second on screen, and idle periods pass quickly.
 #[test]
 fn the_director_gives_each_hop_half_a_second() {
     let mut player = opening();
@@ -377,7 +378,7 @@ fn the_director_gives_each_hop_half_a_second() {
     }
 }
 
-/// Whether a fault can have led to it, whatever happens to records all the time.
+/// Returns whether `fact` can be the consequence of a fault, as opposed to routine record traffic.
 fn is_consequence(fact: &Fact) -> bool {
     match fact {
         Fact::LeaderElected { partition, .. } | Fact::IsrChanged { partition, .. } => !is_internal(&partition.topic),
@@ -386,7 +387,8 @@ fn is_consequence(fact: &Fact) -> bool {
     }
 }
 
-/// After a cut link the ISR shrinks only when `replica.lag.time.max.ms` has passed. Nobody may have to wait that long, whether records flow or not.
+/// After a link is cut, the ISR shrinks only when `replica.lag.time.max.ms` has passed. Playback must skip ahead so that the user doesn't
+/// wait that long, with or without traffic.
 #[test]
 fn nobody_waits_long_for_the_next_event() {
     const FRAME: i64 = 16_667;
@@ -416,7 +418,7 @@ fn nobody_waits_long_for_the_next_event() {
         for _ in 0..5 {
             let fault = faults[rng.below(faults.len() as u64) as usize];
             script.push(fault);
-            // Commands that make no sense, such as killing a dead broker, change nothing.
+            // Invalid commands, such as killing a dead broker, change nothing.
             let is_fault = player.line(fault).is_ok() && ["kill", "cut", "pause"].iter().any(|word| fault.starts_with(word));
             let (mut silence, mut waited, mut seen) = (0, 0, player.lab.happened());
             let mut has_consequence = !is_fault;
@@ -448,7 +450,7 @@ fn nobody_waits_long_for_the_next_event() {
     assert!(silences > 100, "only {silences} silences");
 }
 
-/// Otherwise dragging the playhead would end up somewhere else.
+/// The mapping must round-trip, or dragging the playhead would seek to the wrong instant.
 #[test]
 fn the_timeline_maps_time_to_x_and_back() {
     let mut page = Page::open(OPENING);
@@ -475,7 +477,7 @@ fn the_timeline_maps_time_to_x_and_back() {
 
 #[test]
 fn records_that_nobody_reads_are_not_all_in_sync() {
-    // Why: "All is in sync" was the caption of this run, while its group had no members and hundreds of records waited.
+    // Why: the caption of this run used to be "All is in sync", although its group had no members and hundreds of records were unread.
     let member = "topics=orders group=g process=1s max.poll.interval.ms=10000";
     let said = |seconds: i64| {
         let player = Player::open(&format!(
@@ -518,7 +520,8 @@ fn the_caption_follows_the_events() {
 
 #[test]
 fn a_first_fail_over_can_be_read_to_its_end() {
-    // Why: the sentences that explain a fail-over stood for half a second, between others that flickered, and "Why?" could not be clicked.
+    // Why: the captions that explain a failover used to show for half a second, between others that flickered, and "Why?" could not be
+    // clicked.
     for lang in [Lang::En, Lang::Ko] {
         let mut page = Screen::opening();
         page.lang = lang;
@@ -535,10 +538,10 @@ fn a_first_fail_over_can_be_read_to_its_end() {
             assert!(shown >= needed, "{lang:?}: {} ms of {} ms", shown / 1_000, needed / 1_000);
         }
         let flashes = told.iter().rev().skip(1).filter(|(_, shown)| *shown < SECOND / 2);
-        // An election is told again once its outcome is known.
+        // An election's caption is replaced once its outcome is known, so its first version may be brief.
         let flashes: Vec<_> = flashes.filter(|(caption, _)| !matches!(caption, Caption::Elected { failover: None, .. })).collect();
         assert!(flashes.is_empty(), "{lang:?}: {flashes:#?}");
-        assert!(page.player.lab.now() > 20 * SECOND, "time does not stand still for ever");
+        assert!(page.player.lab.now() > 20 * SECOND, "playback does not wait forever");
         let again: Vec<_> = page.narrator.past().map(|told| std::mem::discriminant(&told.caption)).collect();
         let first =
             told.iter().filter(|(caption, _)| matches!(caption, Caption::Unnoticed { .. } | Caption::Elected { failover: Some(_), .. }));
@@ -549,7 +552,7 @@ fn a_first_fail_over_can_be_read_to_its_end() {
 
 #[test]
 fn a_broker_that_starts_waits_for_its_old_session_only_while_there_is_one() {
-    // Why: between its unfencing and its first request, the page said for a moment that it could not register yet.
+    // Why: between a broker's unfencing and its first request, the page briefly said that the broker could not register yet.
     let waits = |pause: &str| {
         let mut page = after(OPENING, &["kill 2", pause, "start 2"]);
         let mut waits = BTreeSet::new();
@@ -579,7 +582,7 @@ fn a_dead_broker_s_last_records_stay_in_sight() {
     assert_eq!(column.log_on(3).map(|log| log.behind), Some(20));
 }
 
-/// When time runs faster again, less screen time has passed since an event. It must not be told as if it were new.
+/// At a higher playback speed, an old event seems more recent in screen time. It must not be narrated again as if it were new.
 #[test]
 fn an_old_event_is_not_told_again() {
     let mut page = Page::open(OPENING);
@@ -681,7 +684,7 @@ fn the_control_view_matches_the_quorum() {
     assert!(from > now && to > from, "{now} {from} {to}");
 }
 
-/// A person who opens the page must find the groups stable and no traffic, before the first frame.
+/// On the first frame after the page opens, the groups must be stable and there must be no traffic.
 #[test]
 fn the_opening_scene_is_settled() {
     let player = Player::open(kafka_playground::lab::player::OPENING).expect("the opening scene");

@@ -1,7 +1,6 @@
-//! "Can this lose my data?" What is known to lose records is found, with the number of its steps; what is known to keep them is not.
+//! Tests the fault search, "Can this lose my data?". It must find the known ways to lose records, with the right number of steps, and find
+//! no loss in configurations that are known to be safe.
 
-use kafka_playground::world::command::{Promise, Command};
-use kafka_playground::world::error::{ScenarioError};
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::{Kind, NodeSelector, Role};
@@ -14,10 +13,12 @@ use kafka_playground::sim::{MILLISECOND, SECOND};
 use kafka_playground::text::Lang;
 use kafka_playground::text::odds::{margin, result};
 use kafka_playground::text::search::outcome_of;
+use kafka_playground::world::command::{Command, Promise};
+use kafka_playground::world::error::ScenarioError;
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-/// Clusters that notice a failure soon, so that runs are short.
+/// Broker settings that detect a failure quickly, to keep the runs short.
 const SOON: &str = "broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500";
 
 fn commands(lines: &[&str]) -> Vec<Command> {
@@ -28,7 +29,7 @@ fn question(scenario: &str, kinds: &[Kind], faults: usize) -> Question {
     Question { kinds: kinds.to_vec(), faults, ..Question::new(scenario) }
 }
 
-/// Searches to the end or, if anything is lost, only until then.
+/// Runs the search to its end, or until it finds the first broken promise.
 fn search(question: Question) -> Report {
     let mut search = Search::new(question, Share::ALL).unwrap_or_else(|wrong| panic!("{wrong:?}"));
     while search.advance(100_000) {
@@ -39,14 +40,14 @@ fn search(question: Question) -> Report {
     search.report().clone()
 }
 
-/// The kinds of faults that lose a record, the worst first.
+/// Returns the kinds of faults in the failing run that the search finds, the most severe first. Empty if it finds none.
 fn found(question: Question) -> Vec<Kind> {
     search(question).found.map(|found| found.kinds).unwrap_or_default()
 }
 
 #[test]
 fn a_planned_restart_loses_records_with_acks_1() {
-    // Why: nothing fails, so nobody expects it (KAFKA-20554).
+    // Why: no broker fails, so users don't expect a loss (KAFKA-20554).
     let scenario = |acks: &str| {
         format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nproduce p t value=x\nwait 2s\n")
     };
@@ -54,7 +55,7 @@ fn a_planned_restart_loses_records_with_acks_1() {
     let found = report.found.expect("a run that loses a record");
     assert_eq!(found.steps.len(), 1);
     assert_eq!(found.steps[0].line, "stop 1");
-    // Anybody can open what was found, also as a link.
+    // The run that was found opens both as a scenario and as a link.
     let player = Player::open(&found.scenario).expect("a scenario");
     let linked = link::open(&link::link(&player.lab, "", "")).expect("a link").player;
     for player in [player, linked] {
@@ -79,7 +80,7 @@ fn an_unclean_election_loses_records() {
 
 #[test]
 fn the_last_replica_standing_loses_records_without_elr() {
-    // Why: a clean election of a replica that came back empty (KIP-966).
+    // Why: without ELR, a replica that came back with an empty log can win a clean election (KIP-966).
     let with = |elr: &str| {
         let scenario = format!(
             "cluster brokers=2 elr={elr} {SOON}\ntopic t replicas=1,2 min.insync.replicas=2\nproducer p\nproduce p t value=x\nwait 2s\n"
@@ -108,7 +109,7 @@ fn truncation_to_the_high_watermark_loses_records() {
 
 #[test]
 fn logs_that_differ_lose_records_with_the_next_restart() {
-    // Why: after two quick failovers, an answer that doesn't name its epoch leaves two logs different (KIP-279).
+    // Why: after two quick failovers, an OffsetForLeaderEpoch response without its epoch leaves the two logs diverged (KIP-279).
     let with = |truncate: &str| {
         let scenario = format!(
             "cluster brokers=2 truncate={truncate} elr=off {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\n\
@@ -124,7 +125,8 @@ fn logs_that_differ_lose_records_with_the_next_restart() {
 
 #[test]
 fn a_slow_link_leaves_a_hole_in_the_order() {
-    // Why: a new partition takes any sequence number for the first, so the first record comes too late for ever (KAFKA-15591).
+    // Why: a new partition accepts any sequence number as a producer's first. If the second record is stored first, the first is rejected
+    // forever (KAFKA-15591).
     let scenario =
         "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p linger.ms=0\nproduce p logs value=old\nslow p 3 latency=20ms\nwait 3s\n";
     let meanwhile = [
@@ -155,7 +157,7 @@ fn no_two_crashes_restarts_pauses_or_cuts_lose_what_all_in_sync_replicas_have() 
     assert!(level.is_done && level.cases > 500 && level.tally.tried() == level.cases, "{level:?}");
 }
 
-/// Searches every case. Returns the faults with which a losing run begins, and how many runs it took.
+/// Searches every case. Returns the faults that begin a run with a loss, and the number of runs needed.
 fn losing(question: Question) -> (BTreeSet<String>, u64) {
     let mut search = Search::new(question, Share::ALL).expect("a search");
     while search.advance(100_000) {}
@@ -166,7 +168,7 @@ fn losing(question: Question) -> (BTreeSet<String>, u64) {
 
 #[test]
 fn faults_are_only_left_out_where_they_do_nothing_new() {
-    // Why: "nothing lost" is worth as much as what was left out. A search of every step must find the same faults, and no others.
+    // Why: "nothing lost" is reliable only if the skipped cases are redundant. A search of every step must find exactly the same faults.
     let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let usual = question(&scenario, &[Kind::Stop, Kind::Pause, Kind::Kill], 1);
     let (few, fewer_runs) = losing(usual.clone());
@@ -177,15 +179,15 @@ fn faults_are_only_left_out_where_they_do_nothing_new() {
 
 #[test]
 fn a_restart_is_tried_again_while_messages_cross() {
-    // Why: with acks=1 it loses a record that arrives after the next leader was elected, and before the old one knows. A moment earlier or later
-    // nothing else differs.
+    // Why: with acks=1, a restart loses a record that arrives after the next leader was elected but before the old leader knows it. Apart
+    // from that, the states just before and after look the same.
     let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1\nproduce p t value=x\nwait 1s\n");
     assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop]);
 }
 
 #[test]
 fn a_restart_is_tried_as_closely_as_messages_are_fast() {
-    // Why: the time in which it loses a record is as short as one message takes. In a fast network, steps of 2 ms passed over it.
+    // Why: the window in which a restart loses a record is only one message latency long. In a fast network, steps of 2 ms missed it.
     for (seed, latency) in (1..=5).flat_map(|seed| ["200us", "2ms", "10ms"].map(|latency| (seed, latency))) {
         let scenario = format!("cluster brokers=2 seed={seed} latency={latency}\ntopic t replicas=1,2\nproducer p acks=1\nwait 1200ms\n");
         assert_eq!(found(question(&scenario, &[Kind::Stop], 1)), [Kind::Stop], "{scenario}");
@@ -194,7 +196,7 @@ fn a_restart_is_tried_as_closely_as_messages_are_fast() {
 
 #[test]
 fn whoever_writes_with_other_acks_is_searched_too() {
-    // Why: one old service with acks=1 is what loses records, whatever the producers do that were there first.
+    // Why: a single old service with acks=1 can lose records, even if the producers that were created first are safe.
     let scenario = format!(
         "cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p\nproducer old acks=1\nproduce p t value=x\nproduce old t value=x\nwait 1s\n"
     );
@@ -203,7 +205,7 @@ fn whoever_writes_with_other_acks_is_searched_too() {
 
 #[test]
 fn a_consumer_that_crashes_comes_back_and_does_its_work_twice() {
-    // Why: one that stayed dead would never read anything again, and the promise would seem to hold.
+    // Why: a consumer that stayed dead would never read a record twice, and the promise would seem to hold.
     let scenario = "cluster brokers=1 offsets.topic.num.partitions=1 offsets.topic.replication.factor=1\ntopic t replicas=1\nproducer p
         consumer c topics=t group=g\nwait 12s\n";
     let with = |kind: Kind| {
@@ -216,7 +218,7 @@ fn a_consumer_that_crashes_comes_back_and_does_its_work_twice() {
 
 #[test]
 fn a_report_names_who_did_not_fail_and_where_nobody_wrote() {
-    // Why: "no loss found" in one topic says nothing of the next, which may have a single replica.
+    // Why: "no loss found" in one topic says nothing about another topic, which may have a single replica.
     let scenario = format!(
         "cluster brokers=2 {SOON}\ntopic a replicas=1,2 min.insync.replicas=2\ntopic b replicas=2\nproducer p\nproduce p a value=x\nwait 2s\n"
     );
@@ -224,7 +226,7 @@ fn a_report_names_who_did_not_fail_and_where_nobody_wrote() {
     let report = search(usual.clone());
     assert_eq!((report.found, report.other_topics), (None, vec!["b".to_owned()]));
     assert_eq!(report.other_roles, [Role::Controllers, Role::Clients]);
-    // A producer that has not written yet may be meant for any of them.
+    // A producer that has not written yet may be meant for any of the topics.
     assert_eq!(found(Question { scenario: scenario.replace("produce p a value=x\n", ""), ..usual.clone() }).len(), 1);
     let other = Question { topic: Some("b".into()), ..usual };
     assert_eq!(found(other.clone()).len(), 1);
@@ -233,7 +235,7 @@ fn a_report_names_who_did_not_fail_and_where_nobody_wrote() {
 
 #[test]
 fn records_of_compacted_topics_are_lost_as_well() {
-    // Why: such a topic refuses records without a key. If nothing is written while faults strike, "no loss found" means nothing.
+    // Why: a compacted topic rejects records without a key. If nothing is written during the faults, "no loss found" is meaningless.
     let scenario = format!(
         "cluster brokers=2 {SOON}\ntopic t replicas=1,2 cleanup.policy=compact\nproducer p acks=1\nproduce p t key=k value=x\nwait 1s\n"
     );
@@ -242,7 +244,8 @@ fn records_of_compacted_topics_are_lost_as_well() {
 
 #[test]
 fn equal_states_and_interchangeable_brokers_count_once() {
-    // Why: a state that only looks like an earlier one may lose a record that the earlier one kept. Brokers 3 and 4 have no replica.
+    // Why: a state that is wrongly treated as equal to an earlier one could hide a loss. Brokers 3 and 4 have no replica, so they are
+    // interchangeable.
     let scenario = format!(
         "cluster brokers=4 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
@@ -275,7 +278,7 @@ fn a_search_can_be_stopped_kept_and_resumed() {
 
 #[test]
 fn a_resumed_search_still_tells_how_records_are_lost() {
-    // Why: it may have been stopped after it had found a case, but before it could tell the mildest.
+    // Why: the search may have been stopped after it found a loss, but before it determined the mildest faults that cause it.
     let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let mut stopped = Search::new(question(&scenario, &[Kind::Stop], 1), Share::ALL).expect("a search");
     while stopped.level().tally.broken == 0 {
@@ -288,7 +291,7 @@ fn a_resumed_search_still_tells_how_records_are_lost() {
 
 #[test]
 fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
-    // Why: this is what the page shows, one after another.
+    // Why: the page shows these three results in this order.
     let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let asked = question(&scenario, &[Kind::Stop, Kind::Kill], 1);
     let now = Cell::new(0);
@@ -297,7 +300,7 @@ fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
         now.get()
     };
     let mut price = Inquiry::new(Task::Price(asked.clone())).expect("a question");
-    let Some(News::Price(price)) = price.advance(clock) else { panic!("no price") };
+    let Some(News::Price(price)) = price.advance(clock) else { panic!("no estimate") };
 
     let mut inquiry = Inquiry::new(Task::Search(asked)).expect("a question");
     let (mut answer, mut settings) = (None, Vec::new());
@@ -314,10 +317,10 @@ fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
         |setting: &str| settings.iter().find(|tried| tried.setting == setting).and_then(|tried| tried.outcome).map(|(_, helps)| helps);
     assert_eq!((helps("acks=all"), helps("min.insync.replicas=2")), (Some(true), Some(false)));
 
-    // Each square leads to a run that shows what came of it.
+    // Each case opens a run that shows its result.
     for is_broken in [true, false] {
         let square = answer.squares.iter().position(|square| square.tally.is_some_and(|tally| (tally.broken > 0) == is_broken));
-        inquiry.hear(Wish::Open(square.expect("a square")));
+        inquiry.hear(Wish::Open(square.expect("a case")));
         let Some(News::Run(run)) = inquiry.advance(clock) else { panic!("no run") };
         let player = Player::open(&run.scenario).expect("a scenario");
         assert_eq!(player.lab.world().ledger.lost().count() > 0, is_broken, "{}", run.scenario);
@@ -326,7 +329,8 @@ fn an_inquiry_tells_the_price_the_answer_and_what_would_have_saved_it() {
 
 #[test]
 fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
-    // Why: one fault is enough with acks=1. acks=all then held, and somebody nearly went away without hearing of unclean elections.
+    // Why: with acks=1, one fault is enough. acks=all survived that one fault, so a user nearly left without learning about unclean
+    // elections.
     let scenario = format!(
         "cluster brokers=2 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n"
     );
@@ -338,7 +342,7 @@ fn a_setting_that_helps_is_tried_with_as_many_faults_as_were_asked_for() {
 
 #[test]
 fn some_settings_that_people_trust_do_not_help() {
-    // Why: min.insync.replicas has no say in what acks=1 acknowledges, and people raise it.
+    // Why: min.insync.replicas has no effect on acks=1 writes, but users raise it anyway.
     let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nproduce p t value=x\nwait 2s\n");
     let helps = |setting: &str| {
         let remedy = remedies(&scenario).into_iter().find(|remedy| remedy.setting == setting);
@@ -351,7 +355,7 @@ fn some_settings_that_people_trust_do_not_help() {
 
 #[test]
 fn a_rolling_restart_loses_records_now_and_then() {
-    // Why: with acks=1 it goes well often enough for people to trust it.
+    // Why: with acks=1, a rolling restart succeeds often enough for users to trust it.
     let outcomes = |acks: &str, most: usize| {
         let scenario = format!(
             "cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks={acks} linger.ms=0\nwait 2s\nrate p t 200/s\nwait 1s\n"
@@ -367,15 +371,15 @@ fn a_rolling_restart_loses_records_now_and_then() {
     let replayed = Player::open(&lost.scenario).expect("a scenario");
     assert!(replayed.lab.world().ledger.lost().count() > 0);
     assert!(outcomes("all", 1).outcomes().iter().all(|outcome| outcome.lost_at.is_none()));
-    // The record is lost once its leader acknowledges it alone, a moment before the next leader turns out to lack it.
+    // The loss is decided when the leader acknowledges the record alone, shortly before the next leader turns out to lack it.
     let (decided_at, lost_at) = (odds.decided_at(lost).expect("an instant"), lost.lost_at.expect("a loss"));
     assert!((lost_at - SECOND..=lost_at).contains(&decided_at), "{decided_at} of {lost_at}");
 }
 
 #[test]
 fn the_traffic_of_the_odds_is_the_same_whenever_they_are_asked_for() {
-    // Why: the chance of a loss differs by partition and grows with the rate. Records without keys all went to whichever partition the producer
-    // stuck to, and a producer that had just been reopened sent twice as many as it was told to.
+    // Why: the probability of a loss differs by partition and grows with the rate. Records without keys used to all go to the producer's
+    // sticky partition, and a producer that had just been reopened sent at twice the configured rate.
     let start = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2/2,1\nproducer p acks=1\nrate p t 1/3s\nwait 1s\n");
     for since in ["", "wait 7s\n", "close p\nproducer p acks=1\n"] {
         let mut odds = Odds::new(&format!("{start}{since}"), &Plan { rate: Some(10), ..Plan::RESTART }, Share::ALL).expect("a plan");
@@ -409,7 +413,7 @@ fn the_bars_are_named_after_the_acks_that_producers_have_now() {
 
 #[test]
 fn a_result_says_how_precise_it_is() {
-    // Why: 6 of 37 and 2 of 130 look like two answers, unless each shows how little a few runs say.
+    // Why: "6 of 37" and "2 of 130" look like contradictory results, unless each shows its confidence interval.
     assert_eq!(result(Lang::En, [6, 37]), "16.2% of 37 runs lost a record");
     assert_eq!(margin(Lang::En, [6, 37]), "95% confidence interval: 7.7% to 31.1%");
     assert_eq!(margin(Lang::Ko, [0, 1_000]), "95% 신뢰 구간: 0%~0.4%");
@@ -417,7 +421,7 @@ fn a_result_says_how_precise_it_is() {
 
 #[test]
 fn a_rack_is_back_before_its_failure_is_judged() {
-    // Why: brokers that come back adopt what others have, so a loss can show only then.
+    // Why: returning brokers truncate their logs to match the leader's, so a loss may become visible only after they are back.
     let scenario = format!("cluster brokers=2 racks=a,b {SOON}\ntopic t replicas=1,2\nproducer p linger.ms=0\nwait 2s\n");
     let plan = Plan { event: Event::RackOutage("a".into()), rate: Some(1) };
     let mut odds = Odds::new(&scenario, &plan, Share::ALL).expect("a plan");
@@ -433,17 +437,17 @@ fn a_rack_is_back_before_its_failure_is_judged() {
 
 #[test]
 fn the_page_counts_runs_and_opens_one_of_each_kind() {
-    // Why: a count alone convinces nobody. Whoever sees it compares the settings, watches a run, and asks when it was too late.
+    // Why: a count alone is not convincing. Users compare the settings, watch a run, and ask when the loss became inevitable.
     let scenario = format!("cluster brokers=2 {SOON}\ntopic t replicas=1,2\nproducer p acks=1 linger.ms=0\nwait 2s\n");
     let plan = Plan { event: Event::RollingRestart, rate: Some(200) };
     let mut inquiry = Inquiry::new(Task::Odds { scenario, plan, runs: 12 }).expect("a plan");
     let clock = Cell::new(0);
     let mut next = |wish: Option<Wish>| {
         wish.into_iter().for_each(|wish| inquiry.hear(wish));
-        // Every look at the clock takes a while, so that a portion ends.
+        // The fake clock advances on every read, so that each time slice ends.
         inquiry.advance(|| clock.replace(clock.get() + 20 * MILLISECOND))
     };
-    let Some(News::Counted { counts, goes_on: true }) = next(None) else { panic!("no first portion") };
+    let Some(News::Counted { counts, goes_on: true }) = next(None) else { panic!("no progress after the first time slice") };
     assert!(counts.iter().all(|count| count.runs < 12));
     assert_eq!(next(Some(Wish::Stop)), None);
     let mut told = next(Some(Wish::GoOn));
@@ -471,7 +475,7 @@ fn the_page_counts_runs_and_opens_one_of_each_kind() {
 
 #[test]
 fn random_runs_follow_the_ordered_ones() {
-    // Why: they try what no level does, such as more faults and other lengths, and what they find is shrunk as well.
+    // Why: random runs try cases that the ordered levels don't, such as more faults and other durations. Their findings are shrunk as well.
     let scenario = format!(
         "cluster brokers=2 {SOON}\ntopic t replicas=1,2 unclean.leader.election.enable=true\nproducer p\nproduce p t value=x\nwait 2s\n"
     );

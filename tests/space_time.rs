@@ -1,4 +1,4 @@
-//! The space-time view shows what really travelled, and why a record was ignored.
+//! Tests that the space-time view shows the messages that were actually sent, and why a record was ignored.
 
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::TopicPartition;
@@ -12,7 +12,7 @@ use kafka_playground::sim::{MILLISECOND, Micros, SECOND};
 use kafka_playground::text::{self, Lang};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A planned restart that loses a record with acks=1: its copy reaches the next leader too late (KAFKA-20554).
+/// A planned restart that loses a record with acks=1, because the fetch response reaches the next leader too late (KAFKA-20554).
 pub(crate) const TOO_LATE: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\nwait 3500ms\n\
      rate p1 off\nwait 900ms\nsend p1 orders key=apple value=7\nwait 4ms\nstop 1\nwait 3s\n";
 
@@ -23,7 +23,7 @@ fn diagram(lab: &Lab, chain: &[CauseStep]) -> (SpaceTime, Vec<(Micros, Micros)>)
     (SpaceTime::read(&asked), stretches)
 }
 
-/// Why: this is the question that the view is made for, and nothing else on the page shows its answer.
+/// Why: the view exists to explain this loss, and nothing else on the page shows its cause.
 #[test]
 fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     let lab = Player::open(TOO_LATE).expect("the scenario").lab;
@@ -34,16 +34,16 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     let named = |name: &str| run.lanes.iter().position(|lane| &*lane.name == name).expect("a lane");
     let [p1, first, second] = ["p1", "broker-1", "broker-2"].map(named);
 
-    // The message that brought the record is crossed out, and numbered as in the chain.
+    // The message that carried the record is crossed out, and has the number of its step in the causal chain.
     let at = chain
         .iter()
         .position(|moment| matches!(&moment.what, What::Fact(entry) if matches!(entry.fact, Fact::FetchIgnored { leads: true, .. })));
-    let place = run.moments[at.expect("it is told")].expect("it has a place");
+    let place = run.moments[at.expect("the chain has the ignored fetch")].expect("it has a place");
     let line = &run.lines[place.line.expect("a message brought it")];
     assert_eq!((line.lanes, line.way, line.ignored, line.is_cause), ((first, second), Way::Arrived, Some(Ignored::Leads), true));
     assert_eq!(line.loads[0].offset, Some(7));
 
-    // By then its receiver led. Between the two leaders nobody did, or both.
+    // The receiver was already the leader when the message arrived. During the handover there may be no leader, or two.
     let [old, new] = [first, second].map(|lane| run.lanes[lane].leads.as_slice());
     assert_eq!((old.len(), old[0].epoch, new.len(), new[0].epoch), (1, 0, 1, 1));
     assert!(new[0].from < line.arrives_at && old[0].to < new[0].to && new[0].to == Micros::MAX, "{old:?} {new:?}");
@@ -54,7 +54,7 @@ fn a_record_that_comes_too_late_is_seen_to_be_ignored() {
     assert_eq!(because.text(), "A leader does not copy from other brokers, so it ignored the record. p1 still has an ack for it.");
 }
 
-/// Why: a line that nobody sent, or one that is missing, would teach another protocol.
+/// Why: an invented or missing line would teach users the wrong protocol.
 #[test]
 fn lines_are_the_messages_that_travelled() {
     for scenario in [OPENING, TOO_LATE] {
@@ -87,14 +87,14 @@ fn lines_are_the_messages_that_travelled() {
     }
 }
 
-/// Why: a bar that ends looks like a lost leadership, and a line without an arrow like a lost message.
+/// Why: a bar that ends at a fold in the time axis looks like a lost leadership, and a line without an arrowhead looks like a lost message.
 #[test]
 fn what_goes_on_is_shown_to_go_on_in_a_fold() {
     let scenario = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nwait 2s\non Produce delay response 500ms\n\
          send p1 orders key=a value=1\nwait 3s\n";
     let lab = Player::open(scenario).expect("the scenario").lab;
     let sent_at = lab.commands().iter().find(|given| given.command.to_string().starts_with("send")).expect("a record").when.at;
-    // As after an act in the past: what was shown after it has yet to come.
+    // The second time range is beyond the end of the run, as happens after a command is applied in the past.
     let stretches = [(sent_at, sent_at + 20 * MILLISECOND), (lab.end_at() + SECOND, lab.end_at() + 2 * SECOND)];
     let (of, nodes) = (TopicPartition::new(&"orders".into(), 0), [lab.world().client("p1").expect("the producer")]);
     let run = SpaceTime::read(&DiagramInput {
@@ -112,7 +112,7 @@ fn what_goes_on_is_shown_to_go_on_in_a_fold() {
     assert!(run.lines.iter().all(|line| line.sent_at <= stretches[0].1));
 }
 
-/// Why: whoever uses no pointer must come to every message.
+/// Why: keyboard users must be able to reach every message.
 #[test]
 fn arrow_keys_reach_every_message() {
     let lab = Player::open(TOO_LATE).expect("the scenario").lab;
@@ -128,7 +128,7 @@ fn arrow_keys_reach_every_message() {
     assert_eq!(lines.len(), run.lines.len());
 }
 
-/// Why: one playhead runs through the view and the timeline, so it must not jump between them.
+/// Why: the view and the timeline share one playhead, so they must place each instant at the same position.
 #[test]
 fn a_close_up_has_one_scale_and_folds_the_rest() {
     let lab = Player::open(TOO_LATE).expect("the scenario").lab;

@@ -1,4 +1,4 @@
-//! Stories: what the build accepts and refuses, and what a figure hands over to the lab.
+//! Tests stories: which inputs the build accepts and rejects, and how a figure opens in the lab.
 
 use kafka_playground::lab::link;
 use kafka_playground::story::article::Article;
@@ -24,7 +24,7 @@ pub(crate) fn start(article: &Article, name: &str) -> Playback {
     Playback::new(worded.figure.clone(), worded.words.clone(), article.lang).expect("a figure that starts")
 }
 
-/// The files of the example in the guide for teachers, by their names.
+/// Extracts the example files from the guide for teachers, as pairs of name and contents.
 fn example() -> Vec<(String, String)> {
     let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/stories.md")).expect("the guide");
     let files = guide.split("\n### `").skip(1).filter_map(|part| {
@@ -46,7 +46,7 @@ fn changed(name: &str, from: &str, to: &str) -> Result<Article, StoryError> {
 
 #[test]
 fn both_languages_tell_the_same_story() {
-    // A caption that one language lacks would leave its readers with another story, and no error.
+    // A caption that is missing in one language would silently give its readers a different story.
     let outline = |lang| {
         let article = front_page(lang);
         let keys = |source: &str| source.lines().filter_map(|line| Some(line.split_once(':')?.0.to_owned())).collect::<Vec<_>>();
@@ -59,7 +59,7 @@ fn both_languages_tell_the_same_story() {
 
 #[test]
 fn a_mistake_is_named_with_its_file_and_line() {
-    // A teacher who writes a story has nothing but this message.
+    // This message is the only help that a teacher gets when writing a story.
     let mistakes = [
         ("en.md", "title:", "titel:", "en.md:2: found `titel:"),
         ("en.md", "figure spare", "figure spar", "en.md:9: found no file `spar.txt`"),
@@ -91,7 +91,7 @@ fn a_mistake_is_named_with_its_file_and_line() {
 
 #[test]
 fn a_teacher_s_story_becomes_pages_and_a_mistake_fails_the_build() {
-    // The guide's example is all that a teacher starts from.
+    // Teachers start from the guide's example, so it must build as it is.
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("story");
     let (story, site) = (place.join("stories/spare"), place.join("site"));
     _ = std::fs::remove_dir_all(&place);
@@ -115,7 +115,8 @@ fn a_teacher_s_story_becomes_pages_and_a_mistake_fails_the_build() {
 
 #[test]
 fn every_figure_opens_in_the_lab_as_it_is() {
-    // "Open this in the lab" promises the same run at the same instant, also in mid-flight, and without what the figure has planned ahead.
+    // "Open this in the lab" must show the same run at the same instant, even with messages in flight, and without the steps that the
+    // figure has planned ahead.
     let article = front_page(Lang::En);
     for worded in article.figures() {
         let mut playback = start(&article, &worded.figure.name);

@@ -1,7 +1,7 @@
-//! The captions of the front page's figures, under random presses at random times.
+//! Checks the captions of the front page's figures under random button presses at random times.
 //!
-//! Why: a visitor presses whatever they like, whenever they like, and believes the sentence below the picture. The figures plan their captions
-//! from a fork; these tests know nothing of that plan, and compare each caption with the picture and the run in every frame.
+//! Why: visitors press any button at any time, and trust the caption below the picture. The figures plan their captions on a fork of the
+//! run. These tests ignore that plan, and compare each caption with the picture and the run in every frame.
 
 use crate::story::front_page;
 use kafka_playground::scene::view::{BrokerState, CellView, PartitionView};
@@ -12,9 +12,9 @@ use kafka_playground::story::{Caption, Control, Moment, Playback, Press, Subject
 use kafka_playground::text::{Lang, reading_time};
 use std::collections::BTreeSet;
 
-/// Frames are as long as the page lets them be, which makes the test faster and skips the most.
+/// The longest frame that the page allows. Long frames make the test faster and skip the most states.
 const FRAME: Micros = 100 * MILLISECOND;
-/// No press may keep a figure playing for longer, in real time.
+/// The longest real time that a figure may keep playing after a press.
 const LONGEST_PLAY: Micros = 90 * SECOND;
 
 macro_rules! ensure {
@@ -25,7 +25,7 @@ macro_rules! ensure {
     };
 }
 
-/// What is on the screen in a frame.
+/// The contents of a figure in one frame.
 struct Screen<'a> {
     playback: &'a Playback,
     picture: Picture,
@@ -44,7 +44,7 @@ impl Screen<'_> {
 
     fn is_off(&self, broker: i32) -> bool {
         let is_drawn_off = self.picture.cluster.broker(broker).expect("a broker in the picture").state == BrokerState::Down;
-        assert_eq!(is_drawn_off, !self.playback.lab().world().is_up(NodeId(broker)), "the picture is not the run");
+        assert_eq!(is_drawn_off, !self.playback.lab().world().is_up(NodeId(broker)), "the picture differs from the run");
         is_drawn_off
     }
 
@@ -65,7 +65,7 @@ impl Screen<'_> {
         self.picture.last_record.as_ref().map(|(_, status)| *status)
     }
 
-    /// `is_over` if the caption has had its time, so that what it announces must have happened.
+    /// Checks the current caption. Pass `is_over` if its display time has ended, so that the event it announces must have happened.
     fn check(&self, is_over: bool) -> Result<(), String> {
         let text = self.playback.sentences().joined().text();
         ensure!(!text.is_empty() && !text.contains(['{', '–']) && !text.contains("-1"));
@@ -86,7 +86,7 @@ impl Screen<'_> {
     fn check_record(&self, moment: Moment, subject: &Subject, is_over: bool) -> Result<(), String> {
         let world = self.playback.lab().world();
         let (_, producer) = world.producers().next().expect("a producer");
-        // It is the visitor's last record, and the producer's card shows it.
+        // The caption must be about the visitor's last record, and the producer's card must show that record.
         ensure!(subject.record.map(|record| record.number + 1) == Some(producer.client.next_record().number));
         ensure!(self.picture.last_record.as_ref().is_some_and(|(key, _)| *key == subject.key));
         if let Some((key, partition)) = subject.key.as_ref().zip(subject.partition) {
@@ -129,7 +129,7 @@ impl Screen<'_> {
         match moment {
             Moment::Appended => {
                 ensure!(cell(leader).is_some() || !is_over);
-                // "It is orange: not safe yet."
+                // The caption of the figure `copies` says: "It is orange: not safe yet."
                 ensure!(self.playback.figure().name != "copies" || cell(leader).is_none_or(|cell| cell.pending));
             }
             Moment::Copied => {
@@ -146,7 +146,7 @@ impl Screen<'_> {
                 let is_read = positions.all(|position| position.partition != column.partition || position.next > Some(offset));
                 ensure!(!is_over || is_read && self.status() == Some(Status::Stored));
             }
-            _ => return Err("a moment of the cluster names a record".into()),
+            _ => return Err("a caption about the cluster names a record".into()),
         }
         Ok(())
     }
@@ -164,7 +164,7 @@ impl Screen<'_> {
             };
             cluster.partitions().all(|column| column.isr.contains(&broker) && has_all(column))
         };
-        // "Nothing that was stored is lost."
+        // The captions claim: "Nothing that was stored is lost."
         ensure!(cluster.health.lost_after_ack == 0);
         match moment {
             Moment::Silent => ensure!(self.is_off(broker) && !self.is_fenced(broker)),
@@ -184,12 +184,12 @@ impl Screen<'_> {
                 ensure!(expected.iter().any(|(of, count)| *of == moment && count.contains(&partitions.len())));
                 ensure!(moment != Moment::Together || partitions.first().copied() == subject.partition);
             }
-            _ => return Err("a moment of a record names none".into()),
+            _ => return Err("a caption about a record names no record".into()),
         }
         Ok(())
     }
 
-    /// What the story's own sentences claim.
+    /// Checks the claims of the captions that the story's author wrote for specific figures.
     fn check_said(&self, key: &str, is_over: bool) -> Result<(), String> {
         let figure = self.playback.figure();
         let is_acks_1 = figure.choices.get(self.playback.choice()).is_some_and(|choice| choice == "1");
@@ -224,12 +224,12 @@ impl Screen<'_> {
     }
 }
 
-/// A visitor with a figure.
+/// A simulated visitor's session with one figure.
 struct Visit {
     playback: Playback,
     /// How long the caption has been on the screen, in real microseconds.
     shown_for: Micros,
-    /// What was pressed, for the report of a failure.
+    /// The presses and waits so far, for failure messages.
     history: String,
     seen: BTreeSet<Moment>,
 }
@@ -255,7 +255,7 @@ impl Visit {
         self.verify(&self.playback.clone(), self.playback.is_finished());
     }
 
-    /// Lets real time pass, or less if the figure comes to rest.
+    /// Plays for `real` microseconds of real time, or until the figure stops, and checks the caption in every frame.
     fn watch(&mut self, real: Micros) {
         self.history += &format!(" {}ms", real / MILLISECOND);
         let mut left = real;
@@ -266,10 +266,10 @@ impl Visit {
             self.shown_for = self.shown_for.saturating_add(left.min(FRAME));
             left -= FRAME;
             if playback.progress().0 != step {
-                // A press may have shortened the first caption's time, and a negative time marks that.
+                // A press may have shortened the first caption's display time. A negative `shown_for` marks that case.
                 assert!(self.shown_for < 0 || self.shown_for >= needed, "time did not wait for a caption, after{}", self.history);
                 self.shown_for = 0;
-                // What the last caption announced has happened by now.
+                // The event that the previous caption announced must have happened by now.
                 match self.playback.caption() {
                     Caption::Moment(moment, subject) if subject.offset.is_some() => {
                         let checked = Screen::of(&playback).check_record(*moment, subject, true);
@@ -279,7 +279,7 @@ impl Visit {
                     _ => {}
                 }
             }
-            // With "Next" ahead, the picture has come as far as the caption says.
+            // When the figure waits for "Next", the picture must already show the event that the caption describes.
             let is_over = playback.is_finished() || !playback.needs_frames() && playback.control() == Some(Control::Next);
             self.verify(&playback, is_over);
             self.playback = playback;
@@ -287,7 +287,7 @@ impl Visit {
     }
 }
 
-/// Presses a figure's controls in random orders, and returns the moments that were told.
+/// Presses a figure's controls in random order, once per seed. Returns the moments that appeared in captions.
 fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
     let starts = [Lang::En, Lang::Ko].map(|lang| crate::story::start(&front_page(lang), name));
     let figure = starts[0].figure().clone();
@@ -314,7 +314,7 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
             let longest = [0, 300, 2_000, 6_000, 25_000][below(5)];
             visit.watch(below(longest + 1) as Micros * MILLISECOND);
         }
-        // Whatever was pressed, the figure comes to rest with a true caption.
+        // After any sequence of presses, the figure must finish with a true caption.
         for _ in 0..50 {
             visit.watch(LONGEST_PLAY);
             match visit.playback.control() {
@@ -335,11 +335,15 @@ fn visit(name: &str, seeds: std::ops::Range<u64>) -> BTreeSet<Moment> {
 fn the_first_screen_tells_the_truth() {
     use Moment::*;
     let seen = visit("first", 0..1_000);
-    // Otherwise the presses would be too tame to prove anything.
+    // All these moments must appear. Otherwise the random presses cover too little to prove anything.
     let expected = [
         Appended, Copied, Committed, Delivered, Waiting, Delayed, Refused, Silent, Elected, Fenced, Down, Offline, Starting, Behind, Synced,
     ];
-    assert_eq!(expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(), [] as [&Moment; 0], "these were never told");
+    assert_eq!(
+        expected.iter().filter(|moment| !seen.contains(moment)).collect::<Vec<_>>(),
+        [] as [&Moment; 0],
+        "these moments never appeared"
+    );
 }
 
 #[test]
@@ -377,7 +381,7 @@ fn ten_quick_clicks_make_ten_records_flow() {
 
 #[test]
 fn a_delivered_record_is_not_told_again_after_an_election() {
-    // On the very path that the page suggests, the election's caption once gave way to one about the record from before.
+    // With the exact presses that the page suggests, the election's caption was once replaced by a caption about the earlier record.
     let playback = crate::story::start(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
     for press in [Press::Action(0), Press::Switch(2)] {
@@ -389,7 +393,7 @@ fn a_delivered_record_is_not_told_again_after_an_election() {
 
 #[test]
 fn a_producer_that_gives_up_says_so() {
-    // A visitor who keeps switching lets the two minutes of `delivery.timeout.ms` pass, which random presses hardly do.
+    // A visitor who keeps switching brokers lets the two minutes of `delivery.timeout.ms` pass, which random presses rarely do.
     let playback = crate::story::start(&front_page(Lang::En), "first");
     let mut visit = Visit { playback, shown_for: 0, history: String::new(), seen: BTreeSet::new() };
     let presses = [Press::Action(0), Press::Switch(2), Press::Switch(3), Press::Switch(1), Press::Action(0)];

@@ -1,4 +1,4 @@
-//! Texts must read well in both languages: particles follow sounds, and templates show every argument.
+//! Tests text formatting in both languages: Korean particles depend on the preceding sound, and templates show every argument.
 
 use kafka_playground::text::{Arg, Kind, Lang, Particle, Term, clock, clock_short, fill, local_time, particle, span, speed};
 
@@ -46,7 +46,7 @@ fn one_thing_is_not_many() {
 
 #[test]
 fn bold_words_may_wrap_and_names_may_not() {
-    // A whole question stands in bold below the scene, where it takes two lines.
+    // A whole question is shown in bold below the scene, where it needs two lines.
     let told = fill("**broker-2**가 `orders-1`을 이끕니다. **다음 리더는 누구일까요?**", &[]);
     let pieces: Vec<_> = told.0.iter().map(|piece| (piece.kind, piece.text.as_str(), piece.tail.as_str())).collect();
     assert_eq!(pieces[0], (Kind::Name, "broker-2", "가"));
@@ -85,7 +85,8 @@ fn the_browser_s_language_is_understood() {
 
 #[test]
 fn kafka_s_words_are_found_where_they_stand() {
-    // Why: ISR, epoch and the like are explained on hover, focus and tap. A word that is missed stays a riddle, half a word looks broken.
+    // Why: terms such as ISR and epoch are explained on hover, focus and tap. A missed term gets no explanation, and a partly marked word
+    // looks broken.
     let marked = |text| Term::marked(text).into_iter().filter_map(|(word, term)| Some((word, term?))).collect::<Vec<_>>();
     assert_eq!(
         marked("broker-2 leads in leader epoch 3; the ISR is 1,3, and its ISR may grow."),
@@ -96,7 +97,7 @@ fn kafka_s_words_are_found_where_they_stand() {
         [("하이 워터마크", Term::HighWatermark), ("ISR", Term::Isr), ("컨트롤러", Term::Controller), ("차단했습니다", Term::Fenced)]
     );
     assert_eq!(marked("A package is unfencedly slack."), []);
-    // What is cut out is put together again.
+    // Concatenating the pieces gives the original text.
     for text in ["", "ISR", "The high watermark", "epoch epoch 에포크입니다"] {
         assert_eq!(Term::marked(text).into_iter().map(|(piece, _)| piece).collect::<String>(), text);
     }

@@ -65,7 +65,8 @@ fn assert_none(what: &str, found: &[String]) {
 /// The first two segments of every crate-relative path in a source file, including paths in braces and paths that start with `super`.
 fn paths(file: &str, text: &str) -> Vec<(String, Option<String>)> {
     let mut plain: String = code(text).map(|(_, line)| format!("{line}\n")).collect();
-    let module: Vec<&str> = file.rsplit("src/").next().unwrap_or(file).trim_end_matches(".rs").trim_end_matches("/mod").split('/').collect();
+    let module: Vec<&str> =
+        file.rsplit("src/").next().unwrap_or(file).trim_end_matches(".rs").trim_end_matches("/mod").split('/').collect();
     for up in (1..=module.len()).rev() {
         let parent = module[..module.len() - up].iter().fold("crate::".to_string(), |path, name| path + name + "::");
         plain = plain.replace(&"super::".repeat(up), &parent);
@@ -121,7 +122,8 @@ fn uses(folder: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut uses: BTreeMap<String, BTreeSet<String>> = all.iter().map(|name| (name.clone(), BTreeSet::new())).collect();
     let parent = folder.strip_prefix("src/");
     for (file, text) in &sources {
-        let sibling = |(first, second): (String, Option<String>)| parent.map_or(Some(first.clone()), |parent| second.filter(|_| first == parent));
+        let sibling =
+            |(first, second): (String, Option<String>)| parent.map_or(Some(first.clone()), |parent| second.filter(|_| first == parent));
         if let Some(others) = uses.get_mut(&module(file)) {
             others.extend(paths(file, text).into_iter().filter_map(sibling).filter(|other| all.contains(other) && *other != module(file)));
         }
@@ -271,7 +273,9 @@ fn no_test_is_left_out() {
         // These packages link their tests as one program, so each file must be a module of it.
         Some((package @ ("" | "crates/kafka/" | "crates/lab/"), name)) => {
             let module = name.trim_end_matches(".rs");
-            module.contains('/') || ["main", "browser"].contains(&module) || read(&format!("{package}tests/main.rs")).contains(&format!("mod {module};"))
+            module.contains('/')
+                || ["main", "browser"].contains(&module)
+                || read(&format!("{package}tests/main.rs")).contains(&format!("mod {module};"))
         }
         Some(_) => true,
         // The other libraries are compiled without their unit tests.

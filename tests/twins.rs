@@ -1,4 +1,4 @@
-//! A run once more with one thing changed: what differs first, and how both went.
+//! Tests twins, which repeat a run with one change: the first difference between the two runs, and their outcomes.
 
 use crate::stock_clients::{Server, produce};
 use kafka_playground::kafka::fact::Fact;
@@ -25,12 +25,12 @@ fn lived(scenario: &str) -> Lab {
 
 fn twin(lab: &Lab, change: &str) -> Twin {
     let change = Change::parse(change, lab.commands()).unwrap_or_else(|error| panic!("{change}: {error}"));
-    let twin = Twin::whole(lab, change).expect("the run has what is changed");
+    let twin = Twin::whole(lab, change).expect("the change applies to this run");
     assert_eq!(twin.stopped, None, "{}", twin.change);
     twin
 }
 
-/// Clients at work while brokers fail and come back.
+/// Generates a scenario in which clients produce and consume while brokers fail and come back.
 fn random_run(seed: u64) -> String {
     let mut rng = Rng::stream(seed, "twins");
     let acks = ["all", "1"][rng.below(2) as usize];
@@ -49,7 +49,8 @@ fn random_run(seed: u64) -> String {
 
 #[test]
 fn twins_without_a_change_never_differ() {
-    // Why: every difference is put down to the change. So without one there must be none, wherever the twin begins and however it follows.
+    // Why: every difference is attributed to the change. So a change without effect must give no difference, wherever the twin starts and
+    // however the playhead moves.
     for seed in 0..6 {
         let mut lab = lived(&random_run(seed));
         let end = lab.now();
@@ -73,7 +74,7 @@ fn twins_without_a_change_never_differ() {
 
 #[test]
 fn a_dead_leader_is_no_leader() {
-    // Why: the nine seconds until the controller fences it are the main difference between a crash and a planned stop.
+    // Why: the nine seconds until the controller fences the dead leader are the main difference between a crash and a planned stop.
     let lab = lived("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 20s\n");
     let [killed, stopped] = twin(&lab, "stop 1 instead of kill 1").compare(&lab).outcomes.map(|outcome| outcome.leaderless);
     let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().rfind(|entry| is_it(&entry.fact)).expect("the fact").at;
@@ -83,7 +84,8 @@ fn a_dead_leader_is_no_leader() {
 
 #[test]
 fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
-    // Why: broker 2 leads and follows in one instant when it resumes. That once began a time without a leader, while broker 3 led.
+    // Why: when broker 2 resumes, it becomes leader and then follower in one instant. That once started a leaderless period, although
+    // broker 3 was the leader.
     let lab = lived("cluster brokers=3 seed=1\ntopic t replicas=1,2,3\nwait 5s\nkill 1\nwait 7s\npause 2\nwait 30s\nresume 2\nwait 100s\n");
     let at = |is_it: fn(&Fact) -> bool| lab.all_facts().iter().find(|entry| is_it(&entry.fact)).expect("the fact").at;
     let [deposed, next] = [
@@ -94,7 +96,8 @@ fn a_deposed_leader_that_learns_of_its_election_late_changes_nothing() {
     assert_eq!(lab.review().report.leaderless, next - at(|fact| *fact == Fact::Killed));
 }
 
-/// What a fact says, in words that times, batches and epochs don't change, and how often each run says it: before an instant, and at all.
+/// Counts the facts of a run, keyed by their text without times, batches and epochs. Returns the count before the instant `before`, and the
+/// total.
 fn counted(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
     const NAMED: [&str; 9] = ["record=", "error=", "from=", "to=", "broker=", "topic=", "unclean=", "group=", "partitions="];
     let mut counts: BTreeMap<String, (usize, usize)> = BTreeMap::new();
@@ -122,8 +125,8 @@ fn counted(lab: &Lab, before: i64) -> BTreeMap<String, (usize, usize)> {
 
 #[test]
 fn the_first_difference_is_the_earliest_that_the_facts_show() {
-    // Why: "this is where they part" is the whole answer. Before it, whatever one run says about records, leaders and brokers the other says
-    // as well, sooner or later.
+    // Why: the point where the runs diverge is the main result. Every fact about records, leaders and brokers before that point must also
+    // occur in the other run, at any time.
     let mut found = 0;
     for seed in 0..10 {
         let lab = lived(&random_run(seed));
@@ -147,14 +150,14 @@ fn the_first_difference_is_the_earliest_that_the_facts_show() {
     assert!(found > 20, "only {found} differ");
 }
 
-/// The leader dies before a follower has the record.
+/// A scenario in which the leader dies before a follower has the record.
 const LOST: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1 linger.ms=0\n\
     slow 1 2 latency=200ms\nslow 1 3 latency=200ms\nproduce p1 orders value=a\nwait 2s\nsend p1 orders value=b\nwait 20ms\nkill 1\nwait 20s\n\
     start 1\nwait 5s\n";
 
 #[test]
 fn acks_all_would_have_kept_the_record() {
-    // Why: this is the question that the comparison was made for, and its answer must be right: what would have been lost, and why it wasn't.
+    // Why: this is the main use case of the comparison. It must show correctly which record was lost, and why the twin kept it.
     let lab = lived(LOST);
     let twin = twin(&lab, "acks=all");
     let compared = twin.compare(&lab);
@@ -165,13 +168,14 @@ fn acks_all_would_have_kept_the_record() {
     let (headline, because) = say::difference(Lang::En, [&lab, &twin.lab], &compared.differences[0]);
     assert_eq!(headline.text(), "Only in A does p1 get an ack before the record is committed: orders-0@0.");
     assert_eq!(because.text(), "With acks=1, a leader doesn't wait for its followers.");
-    // The twin is a run of its own, and opens as any other.
+    // The twin is an independent run, and its scenario opens like any other.
     assert_eq!(lived(&twin.lab.scenario()).world().state_hash(), twin.lab.world().state_hash());
 }
 
 #[test]
 fn a_record_that_was_kept_says_what_kept_it() {
-    // Why: that an ack came early doesn't tell a newcomer how the record got lost. Both halves do: nobody sends again what has its ack.
+    // Why: an early ack alone doesn't explain the loss to a new user. The explanation needs both runs: a producer retries only records that
+    // have no ack.
     let lab = lived(LOST);
     let kept_by = |twin: &Twin| {
         let is_it = |difference: &Difference| matches!(difference.contrast, Contrast::SentAgain(_));
@@ -187,7 +191,8 @@ fn a_record_that_was_kept_says_what_kept_it() {
 
 #[test]
 fn records_of_overlapping_commands_differ_in_their_order_alone() {
-    // Why: how fast acks come decides which of two commands sends next. That gives records other numbers, but none is missing in either run.
+    // Why: the speed of the acks determines which of two commands sends next. That renumbers the records, but none is missing in either
+    // run.
     let set_up =
         "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 linger.ms=0\n@4 produce p1 orders key=lemon value=1 count=6\n";
     let contrasts = |lab: &Lab| -> Vec<Contrast> {
@@ -201,7 +206,8 @@ fn records_of_overlapping_commands_differ_in_their_order_alone() {
 
 #[test]
 fn a_twin_with_zookeeper_gets_the_first_commands_in_time() {
-    // Why: it got those of the first six seconds all at once, so the old version seemed to acknowledge less.
+    // Why: the twin used to get the commands of the first six seconds all at once, so the old Kafka version seemed to acknowledge fewer
+    // records.
     let lab = lived("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nrate p t 2/s\nwait 3250ms\nrate p off\nwait 9s");
     for profile in ["profile=3.9-zk", "profile=2.3-zk"] {
         let outcomes = twin(&lab, profile).compare(&lab).outcomes;
@@ -211,17 +217,17 @@ fn a_twin_with_zookeeper_gets_the_first_commands_in_time() {
 
 #[test]
 fn the_set_up_of_a_twin_is_nobodys_act() {
-    // Why: whoever keeps the twin finds only their own acts on its timeline, and Undo stops where it did before.
+    // Why: a user who keeps the twin must find only their own actions on its timeline, and Undo must stop at the same point as before.
     let lab = lived(LOST);
     for change in ["acks=all", "min.insync.replicas=1", "profile=3.9-zk", "brokers=4"] {
         let twin = twin(&lab, change);
         assert_eq!(twin.lab.opening(), lab.opening(), "{change}");
-        // It is kept as a text, in which the set-up has its instants.
+        // The twin is saved as scenario text, in which the setup commands have explicit instants.
         assert_eq!(lived(&twin.lab.scenario()).world().state_hash(), twin.lab.world().state_hash(), "{change}");
     }
 }
 
-/// What has colour on the racks of two runs.
+/// Computes which elements are coloured when two runs are shown side by side.
 fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
     let worlds = runs.map(Lab::world);
     let views = runs.map(|run| {
@@ -235,7 +241,8 @@ fn colours(runs: [&Lab; 2]) -> [Colours; 2] {
 
 #[test]
 fn only_what_differs_has_colour() {
-    // Why: on two racks people look for colour alone. Without a change there is none, and a filled record is nowhere in the other run.
+    // Why: side by side, users look only for colour. Without a change nothing is coloured, and a record drawn as filled must be absent from
+    // the other run.
     let mut filled = 0;
     for seed in 0..4 {
         let mut lab = lived(&random_run(seed));
@@ -286,7 +293,8 @@ fn the_record_that_was_kept_stands_out() {
 
 #[test]
 fn a_pair_is_compared_as_far_as_it_was_lived() {
-    // Why: whoever goes back to a difference still wants to see the later ones. And whoever acts there compares another run.
+    // Why: a user who rewinds to one difference still wants to see the later ones. A command applied there starts a new run, which must be
+    // compared again.
     let mut lab = lived(LOST);
     let mut pair = Pair::new(&lab, Change::setting("acks=all")).expect("a producer");
     let settle = |pair: &mut Pair, lab: &Lab| while pair.follow(lab, 500) || pair.compare(lab, 500) {};
@@ -307,7 +315,7 @@ fn a_pair_is_compared_as_far_as_it_was_lived() {
 
 #[test]
 fn every_alternative_is_tried() {
-    // Why: the panel says what each would have changed before anybody opens it.
+    // Why: the panel shows the result of each alternative before the user opens it.
     let lab = lived(LOST);
     let mut all = Alternatives::new(&lab);
     while all.advance(500) {}
@@ -323,7 +331,8 @@ fn every_alternative_is_tried() {
 
 #[test]
 fn only_the_user_s_commands_are_left_out() {
-    // Why: the opening scene offered "without produce p1 orders …", and a change of acks "without close p1". The user gave neither.
+    // Why: the opening scene used to offer "without produce p1 orders …", and a change of acks offered "without close p1". The user had
+    // entered neither command.
     let offered = |lab: &Lab| -> Vec<String> {
         Alternatives::new(lab).rows.iter().filter(|row| row.sort == Sort::Act).map(|row| row.change.to_string()).collect()
     };
@@ -353,7 +362,7 @@ fn the_first_difference_stays_when_a_new_leader_commits_again() {
 
 #[test]
 fn two_recordings_name_the_acks_that_were_changed() {
-    // Why: both got the same ack, and each was said to be the only one that did.
+    // Why: both runs got the same ack, but the comparison used to report it as unique to each run.
     let [before, after] = [1, -1].map(|acks| {
         let mut server = Server::new();
         server.connect(1, "shop", 1);
@@ -369,7 +378,7 @@ fn two_recordings_name_the_acks_that_were_changed() {
 
 #[test]
 fn what_cannot_be_compared_is_refused_with_its_reason() {
-    // Why: a comparison of two things that have nothing to do with each other would look like an answer.
+    // Why: a comparison of two unrelated runs would look like a meaningful result.
     let lab = lived(LOST);
     let error = |line: &str| Change::parse(line, lab.commands()).expect_err(line).to_string();
     assert!(error("akcs=all").contains("expected a setting of this run"), "{}", error("akcs=all"));

@@ -1,4 +1,4 @@
-//! "What if", and the account of a run that it stands on. People decide by these numbers whether they can take a broker down.
+//! Tests "What if" and the run report that it is built on. Users decide by these numbers whether they can take a broker down.
 
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::lab::Lab;
@@ -39,13 +39,13 @@ fn seconds(wait: &Option<Wait>) -> i64 {
     wait.as_ref().map_or(0, |wait| wait.lasts() / SECOND)
 }
 
-/// What happens when the commands of a row are really given, as the page says it afterwards.
+/// Applies the commands of a table row to the real run, and returns the report that the page shows afterwards.
 fn really(lab: &mut Lab, failure: Failure, brokers: &[i32], until: Micros) -> Report {
     let first = lab.commands().len();
     for command in failure.commands(lab.world(), brokers) {
         give(lab, &command.to_string());
     }
-    // Time comes in frames.
+    // Advance in frames, as the page does.
     while lab.now() < until {
         let next = (lab.now() + 333_333).min(until);
         assert!(lab.advance_to(next, usize::MAX));
@@ -83,7 +83,7 @@ fn a_row_says_what_then_happens() {
     assert!(waited > 0, "the failures did nothing");
 }
 
-/// Counts anew what can be counted otherwise: who waited for an ack from the answers, and what is lost from the logs.
+/// Checks each producer's ack count and longest wait in `report` by recomputing them from the facts.
 fn recount(lab: &Lab, began: usize, report: &Report, seed: u64) {
     let world = lab.world();
     let mut waits: BTreeMap<i32, Micros> = BTreeMap::new();
@@ -106,7 +106,7 @@ fn recount(lab: &Lab, began: usize, report: &Report, seed: u64) {
             assert_eq!(tally.acknowledged, acknowledged.get(&node.0).copied().unwrap_or(0), "seed {seed}: acks of {}", client.name);
             let longest = tally.unanswered.as_ref().map_or(0, Wait::lasts);
             let answered = waits.get(&node.0).copied().unwrap_or(0);
-            // A record without an answer has waited as well.
+            // A record that is still pending at the end also counts as waiting.
             let is_open = tally.unanswered.as_ref().is_some_and(|wait| wait.to == report.until);
             assert!(
                 longest == answered || (is_open && longest > answered) || !world.is_up(node),
@@ -119,7 +119,7 @@ fn recount(lab: &Lab, began: usize, report: &Report, seed: u64) {
 
 #[test]
 fn a_dead_follower_holds_up_every_write() {
-    // Why: "everything would go on" was said of this cluster, and every write with acks=all stood still for ten seconds.
+    // Why: the page once said "everything would go on" for this cluster, although every write with acks=all stalled for ten seconds.
     let lab = lived(
         "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=all\nproducer p2 acks=1\n\
          consumer c1 topics=orders group=g\nwait 5s\nrate p1 orders 5/s\nrate p2 orders 5/s\nwait 3s\n",
@@ -127,7 +127,7 @@ fn a_dead_follower_holds_up_every_write() {
     let outcome = outcome(&lab, Failure { mode: FailureMode::Crash, lasts: Some(60 * SECOND) }, &[2]);
     assert!(outcome.healed);
     assert!((8..=10).contains(&seconds(&of(&outcome.report, "p1").unanswered)), "{:?}", of(&outcome.report, "p1"));
-    // Its leader is well, and nobody else is asked. But nobody can read what is not committed.
+    // With acks=1, p2 needs only its healthy leader. But consumers can't read the records until they are committed.
     assert_eq!(seconds(&of(&outcome.report, "p2").unanswered), 0);
     assert!((8..=10).contains(&seconds(&of(&outcome.report, "g").unread)));
     assert_eq!(outcome.report.lost(), 0);
@@ -135,7 +135,7 @@ fn a_dead_follower_holds_up_every_write() {
 
 #[test]
 fn disks_of_brokers_that_are_down_can_be_lost_too() {
-    // Why: the table promised safety for "1, 3", did something else, and then 27 records were lost.
+    // Why: the table once predicted no loss for brokers "1, 3" after simulating a different failure, and then 27 records were lost.
     let lab = lived(
         "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nwait 3s\nrate p1 orders 5/s\nwait 5s\n\
          kill 2\nwait 15s\nkill 3\nwait 15s\nrate p1 off\nwait 5s\n",
@@ -151,7 +151,8 @@ fn disks_of_brokers_that_are_down_can_be_lost_too() {
 
 #[test]
 fn a_paused_broker_that_takes_over_too_late_loses_nothing() {
-    // Why: broker 3 was elected while it stood still, and took over when another one led already. What that one had was then called lost.
+    // Why: broker 3 was elected while it was paused, and took over when another broker was already the leader. That leader's records were
+    // once reported as lost.
     let lab = lived(
         "cluster brokers=3\ntopic orders replicas=1,3,2 min.insync.replicas=2\nproducer p1\nwait 8s\nrate p1 orders 1/s\npause 1\nwait 3s\npause 3\n\
          wait 12s\nresume 1\nwait 3s\nresume 3\nwait 30s\n",
@@ -171,7 +172,7 @@ fn racks_and_pairs_are_included() {
 
 #[test]
 fn the_table_leaves_the_run_alone() {
-    // Why: whoever only asks must not find another cluster afterwards.
+    // Why: computing the table must not change the user's cluster.
     let lab = lived("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t value=a\n");
     let before = (lab.world().step, lab.all_facts().len());
     let mut table = Table::new(Rc::new(lab.world().clone()), Failure::default());
@@ -190,7 +191,7 @@ fn work_done_twice_and_order_are_counted() {
     ));
     let report = Summary::default().follow(&lab, 0).expect("a report");
     let group = of(&report, "g");
-    // What a consumer got more than once, as the facts have it.
+    // Count from the facts how many records were delivered more than once.
     let (mut seen, mut twice) = (BTreeSet::new(), 0);
     let members: BTreeSet<NodeId> = ["c1", "c2"].iter().filter_map(|name| lab.world().client(name)).collect();
     for entry in lab.all_facts().iter().filter(|entry| members.contains(&entry.node)) {
@@ -207,7 +208,7 @@ fn work_done_twice_and_order_are_counted() {
 
 #[test]
 fn partitions_added_later_break_the_order_of_keys() {
-    // Why: this is how the order of a key gets lost in practice: the key moves, and the new partition is read first.
+    // Why: this is how key order is lost in practice: the key moves to a new partition, and that partition is read first.
     let lab = lived(
         "cluster brokers=1\ntopic t partitions=1 replication=1\nproducer p metadata.max.age.ms=1000\n\
          consumer c assign=t-0,t-1 auto.offset.reset=earliest max.poll.records=5 process=100ms\nwait 2s\n\

@@ -1,4 +1,5 @@
-//! "Why?" leads back to the commands that caused something. Users learn Kafka from these chains, so each must be complete.
+//! Tests that "Why?" traces an event back to the commands that caused it. Users learn Kafka from these causal chains, so each must be
+//! complete.
 
 use kafka_playground::kafka::fact::Fact;
 use kafka_playground::kafka::record::{RecordId, TopicPartition};
@@ -39,7 +40,8 @@ const LOST_BY: [&str; 8] = [
 fn a_lost_record_leads_to_the_clicks_that_lost_it() {
     let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
     assert_eq!(chain(&Player::open(LOST).expect("the scenario"), &record), LOST_BY);
-    // Later the last copy goes too. What the producer risked then doesn't change with its configuration now.
+    // Later the last replica truncates the record too. The chain must still show the producer's acks at the time of the send, not its
+    // current setting.
     let later = format!("{LOST}heal\nclose p1\nproducer p1 acks=all\nstart 1\nwait 9s\n");
     let last = ["You start 1", "broker-1 truncates orders-0 to match its leader: log end 2 → 1"];
     assert_eq!(chain(&Player::open(&later).expect("the scenario"), &record), [&LOST_BY[..], &last].concat());
@@ -47,7 +49,7 @@ fn a_lost_record_leads_to_the_clicks_that_lost_it() {
 
 #[test]
 fn a_record_of_a_deposed_leader_leads_to_the_election_before_it() {
-    // Why: the chain ended with the ack, and said nothing of the new leader, which is the whole reason.
+    // Why: the chain used to end with the ack and omit the new leader, which is the actual cause of the loss.
     let scenario = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1 acks=1\nproduce p1 orders key=fig\nwait 1s\n\
          cut 1 3001\nwait 12s\nproduce p1 orders key=lime\nheal\nwait 20s\n";
     let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
@@ -59,7 +61,7 @@ fn a_record_of_a_deposed_leader_leads_to_the_election_before_it() {
 
 #[test]
 fn an_expired_member_leads_to_its_own_end() {
-    // Why: the coordinator's name for `c10` begins like that of `c1`, and blaming the wrong consumer sends people to the wrong machine.
+    // Why: the member id of `c10` has the prefix `c1`, and blaming the wrong consumer would send users to the wrong machine.
     let run = "cluster brokers=1\ntopic t partitions=2\nconsumer c1 topics=t group=g\nconsumer c10 topics=t group=g\nwait 10s\nkill c10\nwait 60s\n";
     let player = Player::open(run).expect("the scenario");
     let expired = player.lab.facts().since(0).find(|(_, entry)| matches!(entry.fact, Fact::MemberLeft { expired: true, .. }));
@@ -72,7 +74,7 @@ const THREE: &str =
 
 #[test]
 fn an_offline_partition_leads_to_every_kill_that_emptied_its_isr() {
-    // The last kill alone explains nothing: any of the three could have led.
+    // The last kill alone is no explanation, because any of the three brokers could have been the leader.
     let run = format!("{THREE}kill 1\nwait 12s\nkill 2\nwait 12s\nkill 3\nwait 12s\n");
     let partition = TopicPartition::new(&"orders".into(), 0);
     let told = chain(&Player::open(&run).expect("the scenario"), &Question::Partition(partition));
@@ -100,7 +102,7 @@ fn a_harmless_fail_over_says_that_the_copy_came_first() {
 
 #[test]
 fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
-    // Its leader lives, so nothing on the scene says why the write waits.
+    // The leader is up, so nothing in the scene shows why the write is stalled.
     let run = format!("{THREE}kill 2\nwait 12s\nkill 3\nwait 12s\nsend p1 orders key=lime\nwait 1s\n");
     let player = Player::open(&run).expect("the scenario");
     let sent = player.lab.world().ledger.sends(player.lab.world().client("p1").expect("a producer")).last().expect("a record").record;
@@ -119,7 +121,8 @@ fn a_refused_write_leads_to_every_kill_that_shrank_the_isr() {
     assert!(waits.iter().any(|wait| matches!(wait, Waiting::Refused { isr: 1, min: 2, .. })), "{waits:?}");
 }
 
-/// Declares the name of every kind and how to find it, so that a new kind doesn't compile before it is listed, and fails until a scene has it.
+/// Declares a list of an enum's variant names, and a function that returns a value's variant name. A new variant is a compile error until
+/// it is listed, and then fails the test until a scenario produces it.
 macro_rules! kinds {
     ($of:ident, $all:ident, $name:ident: $($kind:ident)*) => {
         const $all: &[&str] = &[$(stringify!($kind)),*];
@@ -146,7 +149,7 @@ kinds! { Waiting, WAITS, waiting_name:
     Followers IsrNews MinIsr Leader Session Copies Refused Link Resent Metadata Answer Poll Work Timeout MemberSession Rebalance Release GroupType Coordinator Assignment NewPartitions Topic Transaction Records
 }
 
-/// Scenes that together have every kind of fact and every waiting state.
+/// Scenarios that together produce every kind of fact and every waiting state.
 const SCENES: &[&str] = &[
     // Consumers that never get a partition.
     "cluster brokers=3 seed=1 auto.create.topics.enable=false
@@ -194,7 +197,7 @@ const SCENES: &[&str] = &[
      produce all t partition=0 value=c
      fail 3 t-0
      delete t",
-    // A request that is refused because somebody wants that.
+    // A request that fails with an injected error.
     "cluster brokers=1 seed=1
      topic t replicas=1
      producer p1
@@ -378,10 +381,11 @@ const SCENES: &[&str] = &[
      wait 9s",
 ];
 
-/// Kafka's words, names and units that Korean engineers write in Latin letters.
+/// Kafka terms, names and units that Korean engineers write in Latin letters.
 const LATIN: &[&str] = &["ISR", "ID", "ZooKeeper", "ack", "acks", "fence", "fetch", "poll", "min", "ms", "TCP"];
 
-/// What is wrong with the words of a sentence, if anything. Names and code are the same in both languages.
+/// Returns the sentence if it is empty or contains words of the other language. Names and code are exempt in Korean, because they are not
+/// translated.
 fn is_wrong(lang: Lang, said: &Rich) -> Option<String> {
     let text = said.text();
     let has_hangul = |text: &str| text.chars().any(|c| matches!(c, '가'..='힣'));
@@ -394,7 +398,7 @@ fn is_wrong(lang: Lang, said: &Rich) -> Option<String> {
     (text.trim().is_empty() || foreign).then_some(text)
 }
 
-/// A scene's run. `look` sees it after every step with a fact.
+/// Runs a scenario, and calls `look` after every step that emits a fact.
 fn run(scene: &str, mut look: impl FnMut(&Lab)) -> Lab {
     let mut lab = Lab::new();
     for line in scene.lines() {
@@ -411,7 +415,7 @@ fn run(scene: &str, mut look: impl FnMut(&Lab)) -> Lab {
     lab
 }
 
-/// Users can ask about everything that happens, and about everything that doesn't.
+/// Users can ask why any event happened, and why any client or partition is waiting.
 #[test]
 fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
     let (mut facts, mut waits, mut wrong) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
@@ -452,14 +456,14 @@ fn every_fact_and_every_waiting_state_is_explained_in_both_languages() {
     assert_eq!((missing(FACTS, &facts), missing(WAITS, &waits)), (Vec::new(), Vec::new()), "no scene has these");
 }
 
-/// What a group last read twice.
+/// Returns the latest range of records that `group` read twice.
 fn again(player: &Player, group: &str) -> Option<Again> {
     Summary::default().follow(&player.lab, 0)?.client(&Client::Group(group.into()))?.again.clone()
 }
 
 #[test]
 fn work_done_twice_is_told_with_its_reason() {
-    // "Why was this order billed twice?" is asked of the consumer that did it again, long after the slow one has come back.
+    // Users ask "Why was this order billed twice?" about the consumer that repeated the work, long after the slow consumer has come back.
     let run = |then: &str| {
         let text = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p\nproduce p orders value=1\nproduce p orders value=2\n\
                     produce p orders value=3\nconsumer c1 topics=orders group=g auto.offset.reset=earliest max.poll.interval.ms=10000 process=4s\n\
@@ -473,13 +477,13 @@ fn work_done_twice_is_told_with_its_reason() {
     let told = chain(&player, &Question::Fact(twice.fact));
     let reason = "c1 has not called poll() for max.poll.interval.ms, so it leaves group g";
     assert!(told.iter().any(|line| line == reason), "{told:#?}");
-    // Who commits before it leaves hands over nothing that is done.
+    // If the first consumer commits before it leaves, no record is read twice.
     assert_eq!(again(&run("close c1\nwait 30s\n"), "g"), None);
 }
 
 #[test]
 fn a_fenced_producer_is_told_who_took_its_place() {
-    // "Who fenced my producer?" is a matter of minutes when the other one is named, and of days when only the error is.
+    // "Who fenced my producer?" takes minutes to answer when the other producer is named, and days when only the error is shown.
     let text = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer a transactional.id=x\nbegin a\nproduce a t value=1\n\
                 producer b transactional.id=x\nproduce a t value=2\nwait 1s\n";
     let player = Player::open(text).expect("the scenario");
@@ -492,7 +496,7 @@ fn a_fenced_producer_is_told_who_took_its_place() {
 
 #[test]
 fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
-    // A click on `acks` closes the producer and opens it anew. Its card must go on with the new one's records.
+    // A click on `acks` closes the producer and opens a new one. Its card must continue with the new producer's records.
     let text = "cluster brokers=3\ntopic t replicas=1,2,3\nproducer p\nproduce p t value=1 count=3\nclose p\n\
                 producer p acks=1\nproduce p t value=2\n";
     let player = Player::open(text).expect("the scenario");
@@ -506,7 +510,8 @@ fn a_producer_that_is_opened_again_waits_for_its_own_records_only() {
 
 #[test]
 fn an_idle_consumer_is_told_of_partitions_that_its_group_does_not_know() {
-    // Somebody adds partitions for the idle members, and nothing changes for five minutes. "The others read them all" would be false.
+    // A user adds partitions for the idle members, and nothing changes for five minutes. "The others read them all" would be a false
+    // explanation.
     let text = "cluster brokers=1\ntopic t partitions=1\nconsumer a topics=t group=g\nwait 5s\nconsumer b topics=t group=g\nwait 10s\n\
                 partitions t 2\nwait 5s\n";
     let player = Player::open(text).expect("the scenario");
@@ -522,7 +527,7 @@ fn an_idle_consumer_is_told_of_partitions_that_its_group_does_not_know() {
 
 #[test]
 fn what_a_consumer_read_in_another_group_is_no_work_done_twice() {
-    // Groups read independently. A consumer that moves to another group brings nothing with it.
+    // Groups read independently, so a consumer's reads in its previous group don't count for its new group.
     let text = "cluster brokers=1\ntopic t partitions=1\nproducer p\nconsumer a topics=t group=g auto.offset.reset=earliest\n\
                 consumer b topics=t group=h auto.offset.reset=earliest\nwait 8s\nproduce p t value=1\nwait 2s\nclose a\n\
                 consumer a topics=t group=h auto.offset.reset=earliest\nwait 12s\n";
@@ -532,7 +537,7 @@ fn what_a_consumer_read_in_another_group_is_no_work_done_twice() {
 
 #[test]
 fn an_idle_share_consumer_is_told_what_it_lacks() {
-    // It has joined long ago. "The coordinator has to answer first" would send people to look for a broken broker.
+    // The consumer joined long ago. "The coordinator has to answer first" would make users look for a broken broker.
     let text = "cluster brokers=1 auto.create.topics.enable=false\nshare s topics=missing group=g\nwait 12s\n";
     let player = Player::open(text).expect("the scenario");
     let world = player.lab.world();
@@ -540,7 +545,7 @@ fn an_idle_share_consumer_is_told_what_it_lacks() {
     assert_eq!(waiting::consumer(world, &cluster, world.client("s").expect("s")), [Waiting::Topic]);
 }
 
-/// The state of a scenario as the page sees it.
+/// Runs a scenario and returns the player and the view that the page would show.
 fn seen(text: &str) -> (Player, kafka_playground::scene::view::ClusterView) {
     let player = Player::open(text).expect("the scenario");
     let mut memory = Memory::default();
@@ -551,14 +556,14 @@ fn seen(text: &str) -> (Player, kafka_playground::scene::view::ClusterView) {
 
 #[test]
 fn a_committed_record_was_copied_by_everybody_in_sync() {
-    // Why: a chain that names one follower of two proves that two copies are enough, which is the wrong answer to the first question.
+    // Why: a chain that names only one of two followers would wrongly suggest that two copies are enough for a commit.
     let (player, cluster) = seen(&format!("{THREE}produce p1 orders key=lime\n"));
     let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 1 });
     let told = chain(&player, &record);
     for line in ["broker-2 copies orders-0@1", "broker-3 copies orders-0@1"] {
         assert!(told.iter().any(|told| told == line), "{line} is missing in {told:#?}");
     }
-    // The followers hear of the high watermark later, and still must not show it as not committed yet.
+    // The followers learn the high watermark later, but their copies must not be shown as uncommitted.
     let pending: Vec<i64> =
         cluster.partitions().flat_map(|p| &p.logs).flat_map(|log| &log.cells).filter(|c| c.pending).map(|c| c.offset).collect();
     assert_eq!(pending, [] as [i64; 0]);
@@ -566,7 +571,8 @@ fn a_committed_record_was_copied_by_everybody_in_sync() {
 
 #[test]
 fn an_empty_disk_that_is_elected_is_explained() {
-    // Why: broker-3 has everything and comes back, and the next moment broker-1 leads with nothing. Whoever only reads "unclean" blames Kafka.
+    // Why: broker-3 comes back with all records, and then broker-1 is elected with an empty log. A user who reads only "unclean" would
+    // blame Kafka.
     let text = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1\nproduce p1 orders value=a\nkill 2\nwait 12s\n\
                 kill 3\nwait 12s\nlose-disk 1\nwait 12s\nstart 1\nwait 12s\nstart 3\nwait 15s\n";
     let record = Question::Record(TopicPartition::new(&"orders".into(), 0), OffsetAndEpoch { epoch: 0, offset: 0 });
@@ -578,7 +584,7 @@ fn an_empty_disk_that_is_elected_is_explained() {
 
 #[test]
 fn a_record_sent_with_acks_0_is_not_called_acknowledged() {
-    // Why: that such a record can vanish without a word is all there is to learn about acks=0.
+    // Why: the main lesson of acks=0 is that a record can be lost without any error.
     let text = "cluster brokers=3\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p0 acks=0\n\
                 @0.053333 send p0 orders value=one\n@0.079 kill 1\n@12 describe records\n";
     let (player, cluster) = seen(text);
@@ -586,7 +592,7 @@ fn a_record_sent_with_acks_0_is_not_called_acknowledged() {
     assert!(matches!(outcome, OutcomeView::Unasked { gone: true, .. }), "{outcome:?}");
     let told = chain(&player, &Question::Send(*record));
     assert!(told.iter().any(|line| line == "You kill 1"), "{told:#?}");
-    // One that arrives is neither.
+    // A record that is stored is shown as neither acknowledged nor lost.
     let (_, cluster) = seen("cluster brokers=3\ntopic t replicas=1,2,3\nproducer p0 acks=0\nproduce p0 t value=one\nwait 1s\n");
     let outcome = cluster.producers[0].outcomes.last().map(|(_, outcome)| outcome.clone());
     assert!(matches!(outcome, Some(OutcomeView::Unasked { gone: false, offset: Some(0), .. })), "{outcome:?}");
@@ -594,7 +600,8 @@ fn a_record_sent_with_acks_0_is_not_called_acknowledged() {
 
 #[test]
 fn nobody_waits_for_a_broker_that_has_left_the_isr() {
-    // Why: "waits for broker-2" stood beside a header that listed the ISR 1,3. In slow motion such an instant lasts for seconds.
+    // Why: "waits for broker-2" was once shown beside a header that listed the ISR as 1,3. In slow motion such an instant lasts for
+    // seconds.
     let scene = "cluster brokers=3 seed=1 broker.session.timeout.ms=600 broker.heartbeat.interval.ms=100
      topic t replicas=1,2,3
      producer p1
@@ -615,12 +622,13 @@ fn nobody_waits_for_a_broker_that_has_left_the_isr() {
             }
         }
     });
-    assert!(has_news, "the leader hears of the new ISR a little later than the controller decides it");
+    assert!(has_news, "the leader learns of the new ISR a little later than the controller decides it");
 }
 
 #[test]
 fn a_wrong_value_is_told_as_what_it_is() {
-    // Why: "the nearest known name is message.max.bytes" was the answer to message.max.bytes=abc, and "ConfigException" the whole answer to 10s.
+    // Why: the error for `message.max.bytes=abc` used to be "the nearest known name is message.max.bytes", and the error for `10s` was only
+    // "ConfigException".
     let lab = run("cluster brokers=1\ntopic t\nconfig message.max.bytes=abc\nconfig t min.insync.replica=3", |_| {});
     let refused = lab.all_facts().iter().filter(|entry| matches!(entry.fact, Fact::AdminRefused { .. }));
     let told: Vec<String> = refused.map(|entry| text::tell(Lang::En, &entry.fact, "", entry.at, &|_| String::new()).said.text()).collect();

@@ -1,4 +1,4 @@
-// Loads the program, hands out its API as window.playground, and says what is wrong when it cannot.
+// Loads the wasm program, exposes its API as window.playground, and shows an error if loading fails.
 const trouble = document.getElementById("trouble");
 const replay = trouble.querySelector("pre");
 
@@ -8,7 +8,7 @@ function say(section) {
   document.getElementById("app").hidden = true;
 }
 
-// In a frame, the page around it lets time run, and hears what happens. docs/reference/javascript.md lists the messages.
+// In an iframe, lets the parent page control playback and sends it the events of the run. docs/reference/javascript.md lists the messages.
 function serve({ facts, pause, play, seek, state }) {
   let next = state().facts;
   const tell = (message) => parent.postMessage(message, "*");
@@ -25,7 +25,7 @@ function serve({ facts, pause, play, seek, state }) {
   tell({ playground: "ready" });
 }
 
-// Copies a text; where the clipboard is out of reach, selects the element that shows it for the person to copy.
+// Copies text to the clipboard. If the clipboard is unavailable, selects the element that shows the text so that the user can copy it.
 function copy(text, shown) {
   const select = () => getSelection().selectAllChildren(shown);
   if (navigator.clipboard) navigator.clipboard.writeText(text).catch(select);
@@ -35,7 +35,7 @@ function copy(text, shown) {
 for (const button of document.querySelectorAll("button.reload")) button.addEventListener("click", () => location.reload());
 document.getElementById("trouble-copy").addEventListener("click", () => copy(replay.textContent, replay));
 
-// Copies a block of commands, or with a selector all it finds, each under its time.
+// Copies one block of commands or, if data-copy holds a selector, all matching blocks, each headed by its time.
 document.addEventListener("click", ({ target }) => {
   const button = target.closest("[data-copy]");
   if (!button) return;
@@ -45,7 +45,7 @@ document.addEventListener("click", ({ target }) => {
   else copy(button.closest("li").querySelector("pre").textContent, button.closest("li").querySelector("pre"));
 });
 
-// Until the program runs, the page's own words follow the language and the theme that it will choose.
+// Applies the language and theme that the program will choose, so that the static text matches while it loads.
 function applySettings() {
   const root = document.documentElement;
   root.lang = new URLSearchParams(location.search).get("lang") ?? navigator.language;
@@ -57,7 +57,7 @@ function applySettings() {
   }
 }
 
-// Shows how much of the program has arrived. Its length is unknown, because the header tells the compressed one.
+// Shows how many bytes of the program have arrived. The total is unknown, because Content-Length is the compressed size.
 async function showProgress(response) {
   const reader = response.body.getReader();
   let bytes = 0;
@@ -69,7 +69,7 @@ async function showProgress(response) {
 
 if (CSS.supports("color", "light-dark(white, black)")) {
   let program;
-  // A panic shows itself; a stack that overflows, or a call into a program that has ended, shows here.
+  // The program reports its own panics. This handles stack overflows and calls into a program that has already crashed.
   addEventListener("error", ({ error }) => {
     if (!(error instanceof WebAssembly.RuntimeError || error instanceof RangeError)) return;
     try {
@@ -88,12 +88,12 @@ if (CSS.supports("color", "light-dark(white, black)")) {
     const { apply, drawn, events, facts, fingerprint, incident, link, pause, play, run, seek, state, trace } = program;
     window.playground = { apply, drawn, events, facts, fingerprint, incident, link, pause, play, run, seek, state, trace };
   } catch (error) {
-    // A panic has said so already.
+    // After a panic, the crash report is already shown.
     if (trouble.hidden) say(document.getElementById("not-loaded"));
     throw error;
   }
   if (parent !== window && new URLSearchParams(location.search).has("embed")) serve(window.playground);
-  // The page works without it too, only not offline. Where a cluster runs behind the page, a worker that another page left would answer in its place.
+  // The service worker is only needed offline. If a cluster's server serves this page, unregister old workers, which would intercept its requests.
   const workers = navigator.serviceWorker;
   if (document.querySelector("meta[name=cluster]")) workers?.getRegistrations().then((old) => old.forEach((worker) => worker.unregister()));
   else workers?.register("sw.js").catch(() => {});

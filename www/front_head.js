@@ -1,4 +1,4 @@
-// Runs before a story's page is drawn: sends old links to the lab, and applies the visitor's language and theme.
+// Runs before a story's page is rendered: redirects old links to the lab, and applies the visitor's language and theme.
 {
   const root = document.documentElement;
   const site = new URL(document.querySelector("meta[name=site]").content, location.href);
@@ -11,7 +11,7 @@
     }
   };
 
-  // The lab used to stand here. Its links begin with a digit, and its frames have `?embed`.
+  // The lab used to be at this URL. Its link fragments begin with a digit, and its iframes have `?embed`.
   const forwardsToLab = () => {
     const isLab = /^#\d/.test(location.hash) || new URLSearchParams(location.search).has("embed");
     if (isLab) location.replace(new URL(`lab.html${location.search}${location.hash}`, site));

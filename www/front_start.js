@@ -1,4 +1,4 @@
-// Loads the program of a story's figures and shows how far it is. Presses that come before the program are kept for it.
+// Loads the wasm program for a story's figures and shows the progress. Presses made while it loads are queued and replayed.
 const root = document.documentElement;
 const figures = [...document.querySelectorAll("[data-figure]")];
 const isEmbedded = figures[0].dataset.place === "frame";
@@ -8,7 +8,7 @@ function remember(name, value) {
   try {
     localStorage.setItem(name, value);
   } catch {
-    // The choice then holds for this page only.
+    // If storage is unavailable, the choice applies to this page only.
   }
 }
 
@@ -31,7 +31,7 @@ if (embedCode && parent === window) {
   embedCode.parentElement.hidden = false;
 }
 
-// Puts a notice in the place of each caption: "loading", "failed", "too-old" or "stopped".
+// Replaces each caption with a notice: "loading", "failed", "too-old" or "stopped".
 function announce(state) {
   root.dataset.program = state;
   for (const figure of figures.filter((figure) => !figure.querySelector("[data-notice]"))) {
@@ -46,7 +46,7 @@ function showProgress(share) {
   }
 }
 
-// The response's own length is that of the compressed file, so the build has written the real one into the page.
+// Content-Length is the compressed size, so the build writes the uncompressed size into the page.
 async function download() {
   const bytes = Number(document.querySelector("[data-program-bytes]").dataset.programBytes);
   const response = await fetch(new URL("front_bg.wasm", import.meta.url));
@@ -69,7 +69,7 @@ document.addEventListener("click", ({ target }) => {
 
 const nextTask = () => new Promise((done) => setTimeout(done));
 
-// Replaces a figure's first picture with the live one, and gives it the focus and the presses that the picture got.
+// Replaces a figure's static picture with the live one, restores the focus, and replays the queued presses.
 async function start(program, figure) {
   const control = (name) => [...figure.querySelectorAll(`[data-press="${name}"]`)].find((control) => control.getClientRects().length > 0);
   const focused = figure.contains(document.activeElement) && document.activeElement.dataset.press;
@@ -78,7 +78,7 @@ async function start(program, figure) {
   program.mount(figure);
   await nextTask();
   if (focused) control(focused)?.focus({ preventScroll: true });
-  // An impatient visitor who presses a step twice doesn't mean the button that takes its place.
+  // Replay only the first "step" press: a repeated press was not meant for the button that replaces it.
   for (const name of presses.filter((name, index) => name !== "step" || presses.indexOf(name) === index)) {
     control(name)?.click();
     await nextTask();
@@ -98,7 +98,7 @@ if (CSS.supports("color", "light-dark(white, black)")) {
     announce(error instanceof WebAssembly.RuntimeError ? "stopped" : "failed");
     throw error;
   }
-  // The worker loads the lab in the background, and keeps both for use offline. A figure in a blog needs neither.
+  // The service worker loads the lab in the background and caches both programs for offline use. An embedded figure needs neither.
   if (!isEmbedded) navigator.serviceWorker?.register(new URL("sw.js", import.meta.url)).catch(() => {});
 } else {
   announce("too-old");

@@ -1,3 +1,3 @@
-// Runs only where modules do not, so the browser is too old.
+// Runs only in browsers without ES modules, and shows the "browser too old" message.
 var place = document.getElementById("too-old");
 if (place) place.hidden = false;

@@ -7,14 +7,14 @@ const read = (blob) =>
     reader.readAsDataURL(blob);
   });
 
-// The words of an element as SVG texts, each line at its place.
+// Converts an element's text to SVG <text> elements, one per rendered line, at the same positions.
 function written(element, { x, y }) {
   const texts = [];
   const measure = new OffscreenCanvas(1, 1).getContext("2d");
   const nodes = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
   while (nodes.nextNode()) {
     const { data, parentElement } = nodes.currentNode;
-    // Nobody can click in a picture.
+    // Omit link buttons, which are useless in an image.
     if (parentElement.closest(".link-button")) continue;
     const { color, fontFamily, fontSize, fontWeight } = getComputedStyle(parentElement);
     measure.font = `${fontWeight} ${fontSize} ${fontFamily}`;
@@ -43,7 +43,7 @@ function place(node, area) {
   for (const [name, value] of Object.entries(area)) node.setAttribute(name, value);
 }
 
-// The scene as an SVG file of its own: with the page's styles and symbols, what moves on the canvas over it, and the words below.
+// Builds a standalone SVG of the scene, with the page's styles and symbols, the canvas overlay, and the caption and legend below.
 function drawn() {
   const shown = [...document.querySelectorAll("svg.drawing")].find((drawing) => drawing.checkVisibility());
   const canvas = document.querySelector(".stage canvas");
@@ -51,7 +51,7 @@ function drawn() {
   const scene = document.createElementNS("http://www.w3.org/2000/svg", "svg");
   const rules = [...document.styleSheets].flatMap((sheet) => [...sheet.cssRules]).map((rule) => rule.cssText);
   const style = document.createElementNS(scene.namespaceURI, "style");
-  // What the page's body gives to everything in it.
+  // Add the font that elements would otherwise inherit from the page's body.
   style.textContent = `${rules.join("\n")}\n:root { font: var(--w) var(--t-m)/var(--lh) var(--sans); }`;
   const moving = document.createElementNS(scene.namespaceURI, "image");
   moving.setAttribute("href", canvas.toDataURL());
@@ -80,7 +80,7 @@ function drawn() {
   return { width, height, blob: new Blob([new XMLSerializer().serializeToString(scene)], { type: "image/svg+xml" }) };
 }
 
-// The same in twice as many pixels. Only as a data URL may the browser paint it into a canvas that can be read.
+// Rasterizes the SVG to a PNG at twice the size. The SVG is loaded as a data URL so that it does not taint the canvas.
 async function painted({ width, height, blob }) {
   const picture = new Image();
   picture.src = await read(blob);

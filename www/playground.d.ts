@@ -1,12 +1,12 @@
-/** Kafka Playground's JavaScript API: `window.playground`, or this module. Times are microseconds since the start; offsets and epochs Numbers. */
+/** Kafka Playground's JavaScript API: `window.playground`, or this module. Times are microseconds since the start of the run; offsets and epochs are Numbers. */
 
 /** Resolves when the program is loaded. */
 export const ready: Promise<unknown>;
 
-/** Runs a scenario in a world of its own and returns its text with the answers. Stops at a bad line with an Error that says the line, what was found and what was expected; its `text` is what came before. */
+/** Runs a scenario in a separate simulation and returns its text with each command's output. An invalid line throws an Error that gives the line, what was found and what was expected; the Error's `text` has the output up to that line. */
 export function run(script: string): string;
 
-/** Gives one command to the world on the screen, or begins another run with `cluster` and the lines below it; resolves to the lines of its answer when the playhead reaches it, and rejects when the line is bad or the run is left before. */
+/** Applies one command to the run on screen, or starts a new run if given `cluster` and further lines. Resolves to the command's output lines when the playhead reaches its result. Rejects if the line is invalid or the user leaves the run first. */
 export function apply(line: string): Promise<string[]>;
 
 export interface PartitionState { leader: number; leaderEpoch: number; partitionEpoch: number; replicas: number[]; isr: number[]; elr: number[] }
@@ -21,7 +21,7 @@ export interface State {
   playing: boolean;
   steps: number;
   facts: number;
-  /** Sixteen hexadecimal digits: equal states of clusters have the same, in every browser and natively. */
+  /** A hash of the cluster's state, as 16 hexadecimal digits. Equal states have the same hash, in every browser and natively. */
   hash: string;
   topics: Record<string, PartitionState[]>;
   brokers: Record<string, BrokerState>;
@@ -29,12 +29,12 @@ export interface State {
   messages: MessageState[];
 }
 
-/** What is, at the playhead. */
+/** The state of the cluster at the playhead. */
 export function state(): State;
 
 export interface Fact { number: number; time: number; node: string; text: string }
 
-/** The facts from number `from` on, up to the playhead; each in one canonical line. */
+/** The facts from number `from` up to the playhead, each as one line of canonical text. */
 export function facts(from: number): Fact[];
 
 /** The facts up to the playhead as JSON lines: `{"time":…,"node":…,"fact":…,"text":…}`. */
@@ -43,19 +43,19 @@ export function events(): string;
 /** The run up to the playhead in Chrome's Trace Event Format, which https://ui.perfetto.dev opens. */
 export function trace(): string;
 
-/** The address that opens the whole run, with the playhead where it is. */
+/** A URL that opens the whole run at the current playhead position. */
 export function link(): string;
 
-/** What the metadata log of a real cluster says after the record with this offset: the answers of `describe brokers` and of `describe topic` for every topic. `files` are those of the folder `__cluster_metadata-0` by name, or one that kafka-dump-log.sh printed. */
+/** The state of a real cluster after the metadata record at `offset`, as the output of `describe brokers` and of `describe topic` for every topic. `files` maps names to the contents of the folder `__cluster_metadata-0`, or holds one file printed by kafka-dump-log.sh. */
 export function incident(files: Record<string, Uint8Array>, offset: number): string;
 
-/** Moves the playhead, back or forth. */
+/** Moves the playhead backwards or forwards to `time`. */
 export function seek(time: number): void;
-/** Lets time run. */
+/** Starts playback. */
 export function play(): void;
-/** Stops it. */
+/** Pauses playback. */
 export function pause(): void;
-/** The ids of the messages that the page draws in flight, in order. */
+/** The IDs of the in-flight messages that the page draws, in order. */
 export function drawn(): Float64Array;
-/** The fingerprint of a fixed long run: equal in every browser and natively. */
+/** The fingerprint of a fixed, long run. It is the same in every browser and natively. */
 export function fingerprint(): string;

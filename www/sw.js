@@ -1,5 +1,5 @@
-// Keeps the files of the page, so that it opens without a network once it was loaded.
-// Several playgrounds can share an origin, as on GitHub Pages, and so its caches.
+// The service worker: caches the page's files, so that the page opens offline after the first load.
+// Several playgrounds can share an origin and its caches, as on GitHub Pages, so cache names include the scope.
 const OURS = `playground ${registration.scope} `;
 const CACHE = OURS + "VERSION";
 const FILES = [/* files */];
@@ -17,7 +17,7 @@ self.addEventListener("fetch", (event) => {
   const { request } = event;
   const isOnDemand = ["questions/", "samples/"].some((folder) => request.url.startsWith(registration.scope + folder));
   if (isOnDemand) return event.respondWith(onDemand(request));
-  // The page itself comes from the network where there is one, so that a new version is seen. Every other file has a name of its own for each version.
+  // Pages are network-first, so that a new version is picked up. Other files are cache-first, because their names change with each version.
   event.respondWith(
     request.mode === "navigate"
       ? fetch(request).catch(() => caches.match(pageOf(request)))
@@ -25,10 +25,10 @@ self.addEventListener("fetch", (event) => {
   );
 });
 
-// The file that an address opens.
+// The path of the file that a URL opens.
 const pageOf = ({ url }) => new URL(url).pathname.replace(/\/$/, "/index.html");
 
-// What is fetched when somebody asks for it keeps its name when it changes, so the network comes first. What was opened once opens without it too.
+// Files fetched on demand keep their names when they change, so try the network first. Once fetched, they are also available offline.
 async function onDemand(request) {
   const cache = await caches.open(CACHE);
   try {

@@ -1,4 +1,4 @@
-// Searches beside the page. The page sends its own program, which the browser has compiled already, and a task; later, what else it wishes.
+// The web worker that runs searches. The first message has the compiled wasm module and a task; later messages control the job.
 addEventListener(
   "message",
   async ({ data: [program, task] }) => {
@@ -10,7 +10,7 @@ addEventListener(
       const news = work.go_on();
       if (news === undefined) return;
       postMessage(news);
-      // Wishes come in between.
+      // Yield to the event loop, so that control messages can arrive.
       next = setTimeout(goOn);
     };
     addEventListener("message", ({ data }) => {

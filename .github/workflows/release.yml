@@ -1,4 +1,4 @@
-# Makes a release of each version that is tagged, such as v0.2.0, with the notes that CHANGELOG.md has under "## 0.2.0".
+# Creates a release for each version tag, such as v0.2.0. The release notes are the section "## 0.2.0" of CHANGELOG.md.
 name: Release
 on:
   push:
@@ -22,7 +22,7 @@ jobs:
     strategy:
       matrix:
         include:
-          # The program runs on systems as old as this one, and on newer ones.
+          # The binary runs on the OS version that it is built on, and on newer ones.
           - { system: ubuntu-24.04, file: kafka-playground-linux-x64.tar.gz }
           - { system: ubuntu-24.04-arm, file: kafka-playground-linux-arm64.tar.gz }
           - { system: macos-latest, file: kafka-playground-macos-arm64.tar.gz }

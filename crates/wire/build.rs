@@ -1,17 +1,17 @@
-//! Writes a Rust type for each of Kafka's messages, from Kafka's own definitions in `messages/`.
+//! Generates a Rust type for each Kafka protocol message from Kafka's JSON definitions in `messages/`.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::{env, fs, path::Path};
 
-/// Versions of a message, from the first to the last.
+/// An inclusive range of message versions.
 #[derive(Clone, Copy, PartialEq)]
 struct Versions(i16, i16);
 
 impl Versions {
-    /// Reads "3", "3-5", "3+" or "none".
+    /// Parses "3", "3-5", "3+" or "none".
     fn parse(text: &str) -> Versions {
-        let number = |text: &str| text.parse().unwrap_or_else(|_| panic!("{text} is no version"));
+        let number = |text: &str| text.parse().unwrap_or_else(|_| panic!("{text} is not a version"));
         match (text.strip_suffix('+'), text.split_once('-')) {
             _ if text.is_empty() || text == "none" => Versions(i16::MAX, i16::MIN),
             (Some(first), _) => Versions(number(first), i16::MAX),
@@ -29,7 +29,7 @@ impl Versions {
     }
 }
 
-/// Rust that does `yes` in `versions` and `no` in the others of `all`.
+/// Generates code that evaluates `yes` for the versions in `versions`, and `no` for the other versions in `all`.
 fn choose(coder: &str, versions: Versions, all: Versions, yes: &str, no: &str) -> String {
     let condition = match (versions.0 > all.0, versions.1 < all.1) {
         _ if versions.is_empty() => return no.to_owned(),
@@ -47,7 +47,7 @@ struct Field {
     kind: String,
     default: String,
     versions: Versions,
-    /// The versions in which it can be null.
+    /// The versions in which the field is nullable.
     nullable: Versions,
     tag: Option<u64>,
 }
@@ -72,7 +72,7 @@ impl Field {
         let versions = message.and(Versions::parse(json.text("versions")));
         let nullable = versions.and(Versions::parse(json.text("nullableVersions")));
         let tagged = versions.and(Versions::parse(json.text("taggedVersions")));
-        assert!(tagged.is_empty() || tagged == versions, "only some versions tag {json}");
+        assert!(tagged.is_empty() || tagged == versions, "the field is tagged in only some of its versions: {json}");
         let name = snake_case(json.text("name"));
         let (kind, default) = match &json["default"] {
             _ if !nullable.is_empty() => (format!("Option<{kind}>"), "None".to_owned()),
@@ -103,7 +103,7 @@ impl Field {
     }
 }
 
-/// Writes the struct `name`, and before it those of its fields.
+/// Generates the struct `name`, preceded by the nested structs that its fields define.
 fn write_struct(name: &str, fields: &[Value], versions: Versions, out: &mut String) {
     for field in fields {
         let inner = field.list("fields");
@@ -147,7 +147,7 @@ fn write_struct(name: &str, fields: &[Value], versions: Versions, out: &mut Stri
     );
 }
 
-/// The structs that a field allows to be null.
+/// Collects the names of the struct types that are used in nullable fields.
 fn nullable_structs(fields: &[Value], found: &mut BTreeSet<String>) {
     for field in fields {
         if !field.list("fields").is_empty() && !field.text("type").starts_with("[]") && !field.text("nullableVersions").is_empty() {
@@ -194,7 +194,7 @@ fn main() {
         let json: Value = serde_json::from_str(&json).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
 
         let mut versions = Versions::parse(json.text("validVersions"));
-        // Brokers offer an unstable version only if they are told to.
+        // Leave out an unstable latest version: brokers offer it only when configured to.
         versions.1 -= i16::from(json["latestVersionUnstable"] == true);
         let name = json.text("name");
         let module = snake_case(name);
@@ -215,5 +215,5 @@ fn main() {
         }
     }
     out.extend(["apis! {\n".to_owned()].into_iter().chain(apis.into_values()).chain(["}\n".to_owned()]));
-    fs::write(Path::new(&env::var("OUT_DIR").expect("Cargo gives a folder")).join("messages.rs"), out).expect("the folder can be written");
+    fs::write(Path::new(&env::var("OUT_DIR").expect("Cargo sets OUT_DIR")).join("messages.rs"), out).expect("the folder can be written");
 }

@@ -1,6 +1,5 @@
-//! What a person can ask of the page: the one closed enum that every control sends upward.
+//! The user's actions: `Act` is the single enum that every control sends up to the root component.
 
-pub(crate) use kafka_playground::scene::place::{MainView, RailPage};
 use kafka_playground::incident::File;
 use kafka_playground::kafka::record::TopicPartition;
 use kafka_playground::lab::change::Change;
@@ -10,6 +9,7 @@ use kafka_playground::lab::why::Question;
 use kafka_playground::question::{Choice, Texts};
 use kafka_playground::scene::inside::members::Glance;
 use kafka_playground::scene::metrics::Metric;
+pub(crate) use kafka_playground::scene::place::{MainView, RailPage};
 use kafka_playground::search::fault::{Kind, Role};
 use kafka_playground::search::inquiry::News;
 use kafka_playground::search::odds::{Event, Plan};
@@ -19,27 +19,28 @@ use kafka_playground::world::command::{Acknowledgement, Command};
 use kafka_playground::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
+/// An item that the user can select.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Selected {
     Broker(i32),
     Controller(i32),
     /// A partition with all its replicas.
     Partition(TopicPartition),
-    /// A record, even one that no log has any more.
+    /// A record, which may no longer be in any log.
     Record(TopicPartition, OffsetAndEpoch),
     Topic(Rc<str>),
     Producer(NodeId),
     Consumer(NodeId),
-    /// A program outside of the simulation, whatever it does.
+    /// An external application, whether it produces or consumes.
     Outside(NodeId),
     Group(Rc<str>),
     Link(NodeId, NodeId),
     Message(u64),
-    /// What was asked about elsewhere: a fact, a sentence, a producer's error.
+    /// The subject of a "Why?" request, such as a fact, a caption or a producer's error.
     Why(Question),
 }
 
-/// Whose configuration a form changes: a topic's, one broker's, every broker's, or a client's.
+/// The target of a config change: a topic, one broker, all brokers, or a client.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum ConfigOf {
     Topic(Rc<str>),
@@ -48,32 +49,32 @@ pub(crate) enum ConfigOf {
     Client(Rc<str>),
 }
 
-/// Which facts are shown.
+/// Which facts the event log shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Filter {
-    /// Records and the cluster.
+    /// Facts about records and about the cluster.
     #[default]
     Main,
-    /// What happens to records.
+    /// Facts about records.
     Records,
-    /// What happens to nodes, leaders and groups.
+    /// Facts about nodes, leaders and groups.
     Cluster,
     All,
 }
 
 impl Filter {
-    /// All of them, in the order of the menu.
+    /// All filters, in menu order.
     pub(crate) const ALL: [Filter; 4] = [Filter::Main, Filter::Records, Filter::Cluster, Filter::All];
 }
 
-/// A side of an opened thing's inside; a thing with several has a tab for each.
+/// A tab of an opened item's inside view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Inside {
-    /// A producer's batches, from `send()` to their end.
+    /// A producer's batches, from `send()` to completion.
     Batches,
     /// A group's latest rebalance, in this run and under other protocols.
     Rebalance,
-    /// A group's members at a glance.
+    /// An overview of a group's members.
     Members,
     /// A partition's log with its transactions and readers.
     Transactions,
@@ -81,27 +82,27 @@ pub(crate) enum Inside {
     Records,
 }
 
-/// The tabs of the sheet that the rail becomes on narrow windows.
+/// The tabs of the bottom sheet that replaces the rail in narrow windows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tab {
     Facts,
     /// The upper part of the rail.
     #[default]
     Selected,
-    /// The form that sends.
+    /// The form for sending records.
     Send,
     Console,
 }
 
-/// How much of the rail is seen where it is a drawer (shut or open) or a sheet.
+/// How far the rail is expanded in layouts where it is a drawer (closed or open) or a bottom sheet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Sheet {
-    /// The sheet stands below the dock, where it covers nothing; the drawer is shut.
+    /// The sheet is below the dock and covers nothing; the drawer is closed.
     #[default]
     Peek,
     /// Half the window.
     Half,
-    /// The window up to the bar.
+    /// The whole window below the top bar.
     Full,
 }
 
@@ -117,31 +118,31 @@ impl Sheet {
     }
 }
 
-/// A move of the playhead or of its pace.
+/// An action that moves the playhead or changes the playback speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Time {
     /// Play or pause.
     Toggle,
-    /// Forward by this many events, or back.
+    /// Steps forward by this many events, or backward if negative.
     Steps(i32),
     PreviousMark,
     NextMark,
-    /// To a point of the timeline, in ten-thousandths of its width.
+    /// Seeks to a position on the timeline, in ten-thousandths of its width.
     Scrub(u32),
     First,
-    /// To the newest instant of the run; with a server's cluster this is live.
+    /// Seeks to the newest instant of the run. With a live cluster, this returns to the live view.
     Last,
-    /// Back to the latest mark, and on from there at the director's speed.
+    /// Seeks back to the latest mark and plays from there at the director's speed.
     Replay,
-    /// The director chooses the speed.
+    /// Lets the director choose the speed.
     Director,
-    /// A fixed speed, in millionths of real time.
+    /// Sets a fixed speed, in millionths of real time.
     Fixed(u64),
-    /// To an instant.
+    /// Seeks to an instant.
     At(Micros),
 }
 
-/// Which part of a run is summed up.
+/// The part of a run that the summary covers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Summary {
     /// Since the latest outage began.
@@ -150,32 +151,32 @@ pub(crate) enum Summary {
     Run,
 }
 
-/// An act in the "What if" table.
+/// An action in the "What if" table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WhatIf {
-    /// How brokers fail, and for how long.
+    /// Sets how brokers fail, and for how long.
     Fail(Failure),
-    /// Opens a row, and shows it in the scene; closes it if it is open.
+    /// Expands a row and illustrates it in the scene, or collapses it if it is expanded.
     Select(Option<usize>),
-    /// Shows pairs of brokers, too.
+    /// Sets whether pairs of brokers are shown too.
     Pairs(bool),
-    /// Makes a row happen.
+    /// Applies a row's failure to the run.
     Do(usize),
 }
 
-/// What a search is to find out.
+/// The values of the search form.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct SearchForm {
-    /// What must hold, as it stands behind `promise`; empty if a person wrote that.
+    /// The selected promise, as the argument of the `promise` command. Empty if the user wrote a custom promise in `own`.
     pub(crate) chosen: String,
     pub(crate) own: String,
     pub(crate) kinds: Vec<Kind>,
-    /// Who may fail, and the names of those among them who don't.
+    /// The roles of the nodes that may fail. `spared` names the nodes that are excluded.
     pub(crate) roles: Vec<Role>,
     pub(crate) spared: Vec<String>,
-    /// Where producers write meanwhile, if not where they did last.
+    /// The topic that producers write to during the search. If `None`, each continues where it last wrote.
     pub(crate) topic: Option<String>,
-    /// At most so many in one run.
+    /// The maximum number of faults in one run.
     pub(crate) faults: usize,
 }
 
@@ -194,136 +195,137 @@ impl Default for SearchForm {
 }
 
 impl SearchForm {
-    /// The line that says what must hold.
+    /// The `promise` line for the selected or custom promise.
     pub(crate) fn promise(&self) -> String {
         format!("promise {}", if self.chosen.is_empty() { &self.own } else { &self.chosen })
     }
 }
 
-/// An act in the search for faults that break a promise.
+/// An action in the search for faults that break a promise.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Search {
     Choose(SearchForm),
-    /// Leaves a node out, or takes it in again.
+    /// Toggles whether a node is excluded from faults.
     Spare(Rc<str>),
     Begin,
-    /// Begins another search.
+    /// Starts another search of the same run with these settings.
     Next(SearchForm),
     Stop,
-    /// Goes on with what was stopped.
+    /// Resumes a stopped search.
     GoOn,
-    /// Goes on with random runs.
+    /// Continues the search with random runs.
     AtRandom,
     /// Shows the same run with `acks=1`, and searches that.
     TryAcks1,
-    /// Shows the form with all options.
+    /// Discards the result and shows the form again.
     AskAgain,
-    /// What the worker tells; nothing if it broke off.
+    /// A message from the worker, or `None` if the worker failed.
     News(Option<Rc<News>>),
-    /// Shows the run that was found, from its beginning or at an instant.
+    /// Shows the found run, from the start of the search or at the given instant.
     Replay(Option<Micros>),
-    /// Shows the run behind a square.
+    /// Shows the run of the grid cell with this index.
     Open(usize),
-    /// Copies the link of the run that was found.
+    /// Copies the link to the found run.
     CopyLink,
-    /// Shows that run beside itself with another setting.
+    /// Shows the found run side by side with a twin that has this setting.
     Compare(Rc<str>),
 }
 
-/// An act in counting how many runs of a plan lose a record.
+/// An action in the "How likely is it?" panel, which counts how many runs of a plan lose a record.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Odds {
-    /// Asks about what is offered elsewhere.
+    /// Opens the panel with this operation preselected.
     Ask(Event),
     Choose(Plan),
     Begin,
     Stop,
     GoOn,
     AskAgain,
-    /// What the worker tells; nothing if it broke off.
+    /// A message from the worker, or `None` if the worker failed.
     News(Option<Rc<News>>),
-    /// Shows a run, by the index of its setting and by whether it loses a record.
+    /// Shows a run, chosen by the index of its setting and by whether it loses a record.
     Open(usize, bool),
-    /// Shows an instant of the run that was opened.
+    /// Seeks to an instant of the opened run.
     At(Micros),
 }
 
-/// An act about questions.
+/// An action on questions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Questions {
     /// Fetches the question in this folder.
     Open(Rc<str>),
-    /// Asks it. There are no texts where they could not be fetched.
+    /// Asks the named question. The texts are `None` if they could not be fetched.
     Ask(Rc<str>, Option<Texts>),
-    /// The list of questions, if it could be fetched.
+    /// The text of the question index, or `None` if it could not be fetched.
     Shelf(Option<Rc<str>>),
-    /// Answers with an option, by its index.
+    /// Guesses the option with this index.
     Guess(usize),
-    /// Shows a run of "Try it".
+    /// Shows a "Try it" run.
     Try(Choice),
-    /// Asks once more.
+    /// Asks the open question again.
     Again,
-    /// Opens the next question without an answer.
+    /// Opens the next unanswered question.
     Next,
-    /// Goes back to the run before.
+    /// Returns to the previous run.
     Leave,
 }
 
-/// What can be copied of a run, to be shown elsewhere.
+/// The form in which a run is copied for sharing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Share {
     Link,
+    /// The HTML for an `<iframe>` that embeds the run.
     Frame,
-    /// How the run kept its promises, as a text.
+    /// A text report on whether the run kept its promises.
     Report,
 }
 
-/// An act in the list of runs, which are known by numbers.
+/// An action in the list of runs. Runs are identified by their `RunId`.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Run {
-    /// Goes on with a run that was left.
+    /// Switches back to a saved run.
     Return(u64),
     Rename(u64, Rc<str>),
     Delete(u64),
-    /// Copies the present run's link, or the HTML that shows it in another page.
+    /// Copies the current run's link, embed HTML or report.
     Share(Share),
-    /// Whether the browser let it be copied.
+    /// Reports whether copying to the clipboard succeeded.
     Copied(bool),
-    /// Saves the present run as a file.
+    /// Saves the current run as a file.
     Save,
-    /// Begins a run of another cluster, by its scenario.
+    /// Starts a new run from this scenario.
     New(Rc<str>),
-    /// Opens a file, by its name and text.
+    /// Opens a file with this name and text.
     File(Rc<str>, Rc<str>),
 }
 
-/// An act about a real cluster's past.
+/// An action in the incident view, which shows the history of a real cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Incident {
-    /// Reads these files of a folder.
+    /// Reads a log from the named folder's files.
     Read(Rc<str>, Rc<Vec<File>>),
-    /// One of the logs that lie beside the page could not be fetched.
+    /// A sample log could not be fetched.
     Unavailable,
-    /// Lets go of what is read or shown.
+    /// Cancels reading, or closes the incident.
     Leave,
-    /// Follows a line of the report, by its section, to its instant.
+    /// Seeks to the time of a report line, given as section index and line index.
     Line(usize, usize),
-    /// Goes to an event.
+    /// Seeks to the event with this index.
     Event(usize),
-    /// Goes to a change.
+    /// Seeks to the metadata change with this index.
     Moment(usize),
-    /// Asks why a partition is as it is.
+    /// Explains a partition's state. The tuple is the topic index and the partition number.
     Ask((u32, i32)),
-    /// The same of the partition that the report's line is about.
+    /// Explains the state of the selected report line's first partition.
     Why,
     Report,
-    /// Replaces the names of topics and racks.
+    /// Sets whether the names of topics and racks are anonymized.
     Neutral(bool),
     /// Copies the report.
     Copy,
-    /// Goes on in a simulation.
+    /// Starts a simulation from the playhead.
     GoOn,
-    /// Begins again in a simulation, before the first failure.
+    /// Starts a simulation from before the first failure.
     TryAgain,
 }
 
@@ -332,45 +334,45 @@ pub(crate) enum Incident {
 pub(crate) enum Which {
     #[default]
     All,
-    /// Those that the clients send to different partitions.
+    /// Keys that the two clients send to different partitions.
     Differ,
-    /// Those that move when partitions are added.
+    /// Keys that move when partitions are added.
     Move,
 }
 
-/// An act in the view Keys.
+/// An action in the Keys view.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum KeysAct {
-    /// A list of keys.
+    /// Replaces the list of keys.
     Paste(Rc<str>),
-    /// Keys by a pattern such as `user-{1..200}`.
+    /// Generates keys from a pattern such as `user-{1..200}`.
     Generate(Rc<str>),
-    /// Chooses the first client (0) or the second, by its index.
+    /// Sets the first (0) or second (1) compared client to an index into `CLIENTS`.
     Client(usize, usize),
     Topic(Rc<str>),
-    /// So many partitions are supposed.
+    /// Sets the increased partition count to preview.
     Partitions(u32),
     List(Which),
     MoreRows,
     Select(Option<usize>),
 }
 
-/// What can be wrong with a link.
+/// A fault on a network link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LinkFault {
-    /// In both directions.
+    /// A cut in both directions.
     Cut,
-    /// In one direction; the next time in the other.
+    /// A cut in one direction. Applying it again reverses the direction.
     OneWay,
     Slow,
     Lossy,
 }
 
-/// A choice about the page itself.
+/// A change to a page setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setting {
     Language(Lang),
-    /// From light to dark and back.
+    /// Toggles between the light and the dark theme.
     Theme,
     /// Whether the scene shows high watermarks, the ISR, epochs, ports and the legend.
     Details(bool),
@@ -384,68 +386,69 @@ pub(crate) enum Setting {
     SingleKeys(bool),
 }
 
-/// What a producer's card sends next.
+/// The record that a producer's card sends next.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct NextRecord {
     pub(crate) key: Option<Rc<str>>,
-    /// None: the first topic.
+    /// If `None`, the first topic is used.
     pub(crate) topic: Option<Rc<str>>,
 }
 
+/// A user action, which the root component dispatches.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Act {
     /// A command of the scenario language.
     Do(Command),
     /// Several commands, one after another.
     Routine(Routine),
-    /// A line of the console.
+    /// A line entered in the console.
     Line(Rc<str>),
-    /// The answer of a line, by its number; none when its run was left.
+    /// The output of the console line with this number, or `None` if the user left its run first.
     Answered(u64, Option<Vec<String>>),
     /// A producer's Send button: one record with the key of its card.
     Send(NodeId),
     /// Starts or stops a producer's stream of records.
     KeepSending(NodeId),
-    /// Chooses what a producer's card sends next.
+    /// Sets the record that a producer's card sends next.
     Next(NodeId, NextRecord),
     /// Kills a broker, or starts it.
     Power(i32),
-    /// Puts a fault on a link, or takes it off.
+    /// Injects a fault on a link, or removes it.
     Link(NodeId, NodeId, LinkFault),
-    /// Changes a configuration, and restarts or reopens whatever needs it.
+    /// Changes a config, and restarts the brokers or reopens the client if required.
     Configure {
         of: ConfigOf,
         name: Rc<str>,
         value: Rc<str>,
     },
     Time(Time),
-    /// Takes the last act back.
+    /// Undoes the last action.
     Undo,
-    /// Begins again with the opening scene.
+    /// Starts again with the opening scene.
     StartOver,
     /// Shows the charts of metrics, or hides them.
     Metrics,
     /// Adds or removes a chart.
     Metric(Metric),
     Select(Option<Selected>),
-    /// Selects a thing of the run that stands beside this one.
+    /// Selects an item in the twin that is shown side by side with this run.
     SelectInTwin(Selected),
-    /// Shows the inside of a thing in the scene's place, or the scene again.
+    /// Replaces the scene with an item's inside view. `None` returns to the scene.
     OpenInside(Option<Selected>),
-    /// Shows another tab of the opened thing.
+    /// Switches to another tab of the inside view.
     Inside(Inside),
-    /// Lets a consumer join a group, or a new one.
+    /// Makes the named consumer, or a new one if `None`, join a group.
     Join(Option<Rc<str>>, Rc<str>),
-    /// Dims all members but these.
+    /// Dims all group members except the matching ones.
     Glance(Option<Glance>),
     Keys(KeysAct),
-    /// Goes on with a run that the opened thing was compared with.
+    /// Switches to a twin that the inside view compared this run with.
     OpenTwin(Change),
-    /// Shows the run beside itself with one thing changed, or alone again.
+    /// Shows the run side by side with a twin that has this change. `None` closes the comparison.
     Compare(Option<Change>),
-    /// Goes on with the run that stands beside this one.
+    /// Switches to the twin that is shown side by side with this run.
     KeepTwin,
-    /// Answers for the selected record in the name of the share consumer that has it.
+    /// Acknowledges the selected record on behalf of the share consumer that holds it.
     Answer(Acknowledgement),
     Open(RailPage),
     /// Shows another view.
@@ -457,32 +460,30 @@ pub(crate) enum Act {
     Mend(usize),
     /// Loads the pasted cluster.
     Load,
-    /// Closes the bar over the scene.
+    /// Closes the notice above the scene.
     CloseNotice,
-    /// Shows the explanation under the rack that came so many before; 0: the present one.
+    /// Shows the caption from this many captions ago. 0 is the current caption.
     Reread(usize),
-    /// Says something in the live region.
+    /// Announces a text in the ARIA live region.
     Say(&'static str),
-    /// Copies the address at which applications find the cluster.
+    /// Copies the cluster's bootstrap address.
     CopyAddress,
-    /// Whether the browser let it.
+    /// Reports whether copying the address succeeded.
     AddressCopied(bool),
     Sheet(Sheet),
     Tab(Tab),
-    /// The table "What if".
     WhatIf(WhatIf),
     Search(Search),
     Odds(Odds),
-    /// Chooses what is summed up.
+    /// Sets the part of the run that the summary covers.
     Summary(Summary),
     Questions(Questions),
-    /// The list of runs.
     Run(Run),
     Incident(Incident),
-    /// Which facts the log shows.
+    /// Sets which facts the event log shows.
     Filter(Filter),
-    /// Stops time, and lists more facts.
+    /// Pauses playback and lists earlier facts.
     EarlierFacts,
-    /// A choice about the page itself.
+    /// Changes a page setting.
     Set(Setting),
 }

@@ -1,7 +1,6 @@
-//! The JavaScript API, `window.playground`: coarse calls over the session, plain objects out.
+//! The JavaScript API, `window.playground`: coarse-grained calls on the session that return plain objects.
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
-use kafka_playground::world::error::ScenarioError;
 use super::act::Share;
 use super::panels::runs::share;
 use super::session::{Given, Session, Shared};
@@ -11,6 +10,7 @@ use kafka_playground::lab::{export, golden, runner};
 use kafka_playground::sim::{EPOCH, Micros, NodeId};
 use kafka_playground::text::{Lang, incident as text};
 use kafka_playground::world::canon;
+use kafka_playground::world::error::ScenarioError;
 use serde::{Serialize, Serializer};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -19,26 +19,26 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::future_to_promise;
 use yew::Callback;
 
-/// What JavaScript has changed.
+/// The kind of change that a JavaScript call made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// The run or its playhead.
+    /// The run changed or its playhead moved.
     Run,
-    /// Another cluster has taken its place.
+    /// A new cluster replaced the current one.
     Scene,
 }
 
 thread_local! {
-    /// The run that JavaScript talks to, and who wants to know what it changes.
+    /// The session that the API operates on, and the callback that is notified of changes.
     static FOCUS: RefCell<Option<(Shared, Callback<Change>)>> = RefCell::default();
 }
 
-/// From now on, JavaScript talks to this run.
+/// Directs all further API calls to this session.
 pub(crate) fn focus(run: Shared, on_change: Callback<Change>) {
     FOCUS.set(Some((run, on_change)));
 }
 
-/// Without a page, JavaScript has a run of its own.
+/// Returns the active session and its callback. Creates a standalone session if no page has set one.
 fn in_focus() -> (Shared, Callback<Change>) {
     FOCUS.with_borrow_mut(|focus| focus.get_or_insert_with(|| (Rc::new(RefCell::new(Session::default())), Callback::noop())).clone())
 }
@@ -136,8 +136,11 @@ fn to_js<T: Serialize>(value: &T) -> Result<JsValue, JsValue> {
     value.serialize(&serde_wasm_bindgen::Serializer::json_compatible()).map_err(|e| Error::new(&e.to_string()).into())
 }
 
-/// Runs a scenario in a world of its own and returns its text with the answers. If it can't go on, throws an Error that names the line, what
-/// was found and what was expected; the Error's `text` is the scenario so far.
+/// Runs a scenario in a separate world and returns its text with the output of each command.
+///
+/// # Errors
+/// If the scenario cannot continue, throws an `Error` that names the line, what was found and what was expected. Its `text` property holds
+/// the scenario so far.
 #[wasm_bindgen]
 pub fn run(script: &str) -> Result<String, JsValue> {
     let outcome = runner::run(script);
@@ -152,8 +155,8 @@ pub fn run(script: &str) -> Result<String, JsValue> {
     }
 }
 
-/// Gives one command to the world on the screen, at once; `cluster` begins another run, as in the console. Resolves to the lines of its answer
-/// when the playhead reaches it; rejects when the run is left before.
+/// Applies one command to the displayed world immediately. As in the console, `cluster` starts a new run. The promise resolves to the
+/// command's output lines when the playhead reaches them, and rejects if the user leaves the run first.
 #[wasm_bindgen]
 pub fn apply(line: &str) -> Promise {
     let given = shared().borrow_mut().line(line);
@@ -167,7 +170,7 @@ pub fn apply(line: &str) -> Promise {
     })
 }
 
-/// The state at the playhead.
+/// Returns the cluster state at the playhead.
 #[wasm_bindgen]
 pub fn state() -> Result<JsValue, JsValue> {
     let session = shared();
@@ -247,7 +250,7 @@ pub fn state() -> Result<JsValue, JsValue> {
     })
 }
 
-/// The facts up to the playhead, from number `from` on.
+/// Returns the facts up to the playhead, starting at fact number `from`.
 #[wasm_bindgen]
 pub fn facts(from: f64) -> Result<JsValue, JsValue> {
     let session = shared();
@@ -266,13 +269,13 @@ pub fn facts(from: f64) -> Result<JsValue, JsValue> {
     to_js(&facts)
 }
 
-/// The address that opens this page with the whole run and its playhead.
+/// Returns a URL that opens this page with the whole run and the playhead position.
 #[wasm_bindgen]
 pub fn link() -> String {
     share(&shared().borrow(), Share::Link, Lang::default())
 }
 
-/// The facts up to the playhead, each a line of JSON.
+/// Returns the facts up to the playhead as JSON Lines.
 #[wasm_bindgen]
 pub fn events() -> String {
     let session = shared();
@@ -287,7 +290,8 @@ pub fn trace() -> String {
     export::trace(&shared().borrow().player.lab)
 }
 
-/// A real cluster after the record with this offset of its metadata log, whose files are given by name: the answers of `describe`.
+/// Returns the `describe` output for a real cluster as it was after the metadata record at `offset`. `files` maps the name of each metadata
+/// log file to its bytes.
 #[wasm_bindgen]
 pub fn incident(files: &Object, offset: f64) -> Result<String, JsValue> {
     let file = |entry: JsValue| {
@@ -335,7 +339,7 @@ pub fn drawn() -> Vec<f64> {
     flights.into_iter().map(|id| id as f64).collect()
 }
 
-/// Tells those who wait for an answer, and the page.
+/// Delivers pending command results and notifies the page of the change.
 fn changed(change: Change) {
     let (session, on_change) = in_focus();
     session.borrow_mut().tell();

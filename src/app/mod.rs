@@ -1,4 +1,4 @@
-//! The page: Yew components that read values of the scene and send acts upward.
+//! The lab page: Yew components that render the scene's values and send user actions (`Act`) up to the root.
 
 pub(crate) mod act;
 mod browser;
@@ -16,7 +16,7 @@ mod ui;
 pub(crate) use browser::panic_report;
 use web_sys::Element;
 
-/// Shows the page in an element. Until then it keeps what stands there: a page with a cluster of its server waits for that.
+/// Renders the page into `place`. If the page has a live cluster, the element keeps its placeholder content until the server responds.
 pub(crate) async fn start(place: Element) {
     let connection = session::live::Connection::open().await;
     place.set_inner_html("");

@@ -1,6 +1,5 @@
-//! One run on the screen: what is played, its scene and timeline, what is selected in it, and the sentence about it. Two can stand side by side.
+//! One displayed run: its session, scene, timeline, selection and caption. A twin can be shown side by side with it.
 
-use kafka_playground::world::error::{LineError};
 use crate::app::act::{Act, MainView, NextRecord, RailPage, Selected, Time};
 use crate::app::browser::{prefers, window_width};
 use crate::app::session::runs::Source;
@@ -23,7 +22,7 @@ use crate::app::ui::Ui;
 use crate::app::ui::open::Open;
 use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
-use kafka_playground::lab::player::{Player};
+use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::{Review, promises};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::lab::twin::Twin;
@@ -34,69 +33,70 @@ use kafka_playground::scene::view::ClusterView;
 use kafka_playground::sim::{Micros, NodeId, SECOND};
 use kafka_playground::text;
 use kafka_playground::world::command::{Command, NodeName, Rate, Send};
+use kafka_playground::world::error::LineError;
 use std::cell::RefCell;
 use std::rc::Rc;
 use wasm_bindgen_futures::spawn_local;
 use yew::{AttrValue, Callback, Html, html};
 
-/// The keys of "Keep sending". In the opening scene they reach every partition.
+/// The keys that "Keep sending" uses. In the opening scene they cover every partition.
 const STREAM_KEYS: &str = "lemon,apple,lime,banana,cherry,mango,plum,fig";
 
 pub(crate) struct RunView {
     pub(crate) session: Shared,
     pub(crate) scene: Scene,
-    /// What the stage draws: the scene as it was when it was last in sight.
+    /// The scene as it was when last visible, which is what the stage renders.
     in_sight: (Rc<ClusterView>, Rc<Layout>),
     pub(crate) timeline: timeline::TimelineState,
     pub(crate) narration: Narration,
     pub(crate) selected: Option<Selected>,
-    /// What led to what is selected.
+    /// The chain of causes for the selected item.
     pub(crate) why: Chain,
     pub(crate) inside: inside::InsideState,
-    /// The run beside itself with one thing changed.
+    /// The side-by-side comparison with a twin.
     pub(crate) racks: racks::RacksState,
     space_time: space_time::SpaceTimeState,
     pub(crate) overlay: Overlay,
     cards: Rc<Cards>,
-    /// How often a person clicked Send, and a broker's power button.
+    /// How many times the user has clicked Send, and a broker's power button.
     clicks: (u32, u32),
-    /// Why the last command was refused, and its line.
+    /// Why the last command was rejected, and its line.
     pub(crate) refused: Option<(LineError, Rc<str>)>,
-    /// The broker that a person has just failed.
+    /// The broker that the user has just taken down.
     pub(crate) failed: Option<i32>,
-    /// The command that began what is summed up, by its index, if somebody asked for just that.
+    /// The index of the command at which the summary starts, if the user applied a specific outage.
     pub(crate) outage: Option<usize>,
-    /// The playhead was moved by other means than time since the panels last looked.
+    /// Whether the playhead has jumped, rather than advanced by playback, since the panels were last refreshed.
     pub(crate) has_moved: bool,
-    /// How the run went that ended here, after its last command.
+    /// The cached review, with the commands and the end time for which it was computed.
     review: Option<(Prefix, Micros, Rc<Review>)>,
 }
 
-/// What panels lay over a run. Each renews its own whenever it looks at the run.
+/// The overlays that panels put on a run. Each panel updates its own overlays when it refreshes.
 #[derive(Default)]
 pub(crate) struct Overlay {
-    /// What stands for the run's name.
+    /// A replacement for the run's name.
     pub(crate) name: Option<AttrValue>,
-    /// What a row of "What if" supposes.
+    /// The hypothetical failure of the expanded "What if" row.
     pub(crate) supposed: Option<Rc<Supposed>>,
-    /// What can be clicked as the answer of a question.
+    /// The items that the user can click to answer a question.
     pub(crate) targets: Option<Rc<Targets>>,
-    /// Who may fail in a search.
+    /// The nodes that may fail in a search.
     pub(crate) rings: Vec<Ring>,
-    /// Another hint than the one for newcomers.
+    /// Overrides the hint for new users.
     pub(crate) hint: Option<Hint>,
-    /// Another chain than that of what is selected.
+    /// Overrides the selected item's chain of causes.
     pub(crate) chain: Option<Rc<Vec<Line>>>,
-    /// Acks and reads in the place of the timeline's lanes of the cluster and of records.
+    /// Lanes for acks and reads that replace the timeline's cluster and record lanes.
     pub(crate) rhythm: Option<Rc<Rhythm>>,
-    /// The charts over the timeline, and how many a person chose; none while they are hidden.
+    /// The charts above the timeline, and how many the user chose (`None` while they are hidden).
     pub(crate) charts: (Rc<ChartsView>, Option<usize>),
-    /// Another chart above these.
+    /// An extra chart from the odds panel, shown above the others.
     pub(crate) odds: Option<ChartView>,
 }
 
 impl RunView {
-    /// `on_size` hears the stage's size in CSS pixels, and `on_rack_size` that of one of two racks.
+    /// `on_size` receives the stage's size in CSS pixels, and `on_rack_size` the size of one side-by-side pane.
     pub(crate) fn new(session: Session, on_size: Callback<(f64, f64)>, on_rack_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RunView {
         RunView {
             racks: racks::RacksState::new(on_rack_size, on),
@@ -120,7 +120,7 @@ impl RunView {
         }
     }
 
-    /// How the run went, if it promises something and has ended. It is judged only once, because that takes a while.
+    /// The review of the run, if it has promises and has ended. The result is cached, because it is slow to compute.
     pub(crate) fn review(&mut self) -> Option<Rc<Review>> {
         let player = &self.session.borrow().player;
         let lab = &player.lab;
@@ -140,7 +140,7 @@ impl RunView {
 
     // ---- time
 
-    /// Lets `real` microseconds pass; true if anything may have changed.
+    /// Advances by `real` microseconds of real time. Returns true if anything may have changed.
     pub(crate) fn frame(&mut self, real: i64) -> bool {
         let mut session = self.session.borrow_mut();
         let may_differ = self.timeline.run(&mut session, &mut self.narration.narrator, real);
@@ -148,12 +148,12 @@ impl RunView {
         may_differ | self.inside.repeat(&session.player) | self.racks.advance(&session.player, real)
     }
 
-    /// Whether the caption would be behind the next picture.
+    /// Whether the caption would lag behind the next painted frame.
     pub(crate) fn is_caption_outdated(&self) -> bool {
         self.narration.narrator.is_outdated(&self.session.borrow().player.lab)
     }
 
-    /// Reads the run at the playhead.
+    /// Rebuilds the scene, caption and timeline for the playhead.
     pub(crate) fn refresh(&mut self, ui: &Ui, open: &Open, is_embedded: bool) {
         let session = self.session.borrow();
         let (player, lang, window) = (&session.player, ui.lang, window_width());
@@ -161,7 +161,7 @@ impl RunView {
             Some(Selected::Record(partition, position)) => Some((partition.clone(), *position)),
             _ => self.narration.survivor.clone(),
         };
-        // A frame on a slide is wide, however small it is; the scene shrinks with it.
+        // An embedded page on a slide uses the wide layout at any size, and the scene is scaled down.
         let is_slide = is_embedded && prefers("(orientation: landscape)");
         let fold = if is_slide { Fold::Wide } else { Fold::of_window(window) };
         self.scene.refresh(&player.lab, fold, ViewOptions { record, ports: session.ports(), ..ViewOptions::default() });
@@ -171,7 +171,7 @@ impl RunView {
         let cluster = &*self.scene.view;
         let (is_space_time, told) = (open.main == MainView::SpaceTime, self.narration.subject.clone());
         self.narration.refresh(lang, player, cluster);
-        // The diagram follows the caption to each new record or failure. In the past the visitor chooses what to look at.
+        // The diagram follows the caption to each new record or failure. In the past, the user chooses the selection.
         if is_space_time && self.narration.subject != told && !player.lab.is_in_past() && !self.narration.is_question {
             self.selected = self.narration.subject.clone();
         }
@@ -199,12 +199,12 @@ impl RunView {
             self.narration.say(headline, because);
         } else if let Some((headline, because)) = self.space_time.too_late(&player.lab) {
             self.narration.say(headline, because);
-            // The diagram and the rail say it already.
+            // The diagram and the rail already show the explanation.
             self.narration.why = None;
         }
     }
 
-    /// Paints what moves.
+    /// Paints the moving parts of the scene on the canvas.
     pub(crate) fn paint(&mut self, open: &Open, settings: &Settings) {
         let is_beside = self.racks.is_open();
         if open.main != MainView::Cluster || self.inside.opened().is_some() {
@@ -229,31 +229,31 @@ impl RunView {
         }
     }
 
-    /// What is drawn on may be another canvas now.
+    /// Called after each render, which may have replaced the canvas element.
     pub(crate) fn rendered(&mut self) {
         self.scene.rendered();
         self.racks.rendered();
     }
 
-    /// Colours have changed.
+    /// Reloads the canvas colours after a theme change.
     pub(crate) fn apply_theme(&mut self) {
         self.scene.apply_theme();
         self.racks.apply_theme();
     }
 
-    /// Whether something stands in the scene's place.
+    /// Whether another view replaces the scene.
     pub(crate) fn is_hidden(&self, open: &Open) -> bool {
         open.main != MainView::Cluster || self.inside.opened().is_some() || self.racks.is_open()
     }
 
-    /// The playhead was moved by other means than time.
+    /// Called when the playhead has jumped, rather than advanced by playback.
     pub(crate) fn moved(&mut self) {
         self.timeline.moved();
         self.narration.moved();
         self.has_moved = true;
     }
 
-    /// Another recording is played: nothing of the last is selected or said.
+    /// Clears the selection and the caption after the run was replaced.
     pub(crate) fn begin_again(&mut self) {
         (self.selected, self.outage) = (None, None);
         self.inside.open(None);
@@ -263,9 +263,9 @@ impl RunView {
         self.narration.narrator.begin_again();
     }
 
-    // ---- what a person does
+    // ---- user actions
 
-    /// Moves the playhead, or changes its pace.
+    /// Moves the playhead, or changes the playback speed.
     pub(crate) fn time(&mut self, time: Time) {
         let mut session = self.session.borrow_mut();
         let before = session.player.lab.place();
@@ -280,24 +280,24 @@ impl RunView {
         }
     }
 
-    /// Takes the last act back.
+    /// Undoes the last action.
     pub(crate) fn undo(&mut self) {
         self.session.borrow_mut().undo();
         self.moved();
     }
 
-    /// Gives a command. The console says what is wrong with it.
+    /// Applies a command. If it is rejected, the console shows the error.
     pub(crate) fn give(&mut self, command: &Command) -> Option<Answer> {
         let mut session = self.session.borrow_mut();
         let is_in_past = session.player.lab.is_in_past();
         let given = session.give(command);
-        // Whoever acts in the past wants to see what becomes of it.
+        // After an action in the past, start playback so that the user sees its effect.
         session.player.playing |= is_in_past && given.is_ok() && is_act(command);
         drop(session);
         self.taken(given, &command.to_string())
     }
 
-    /// Keeps what was wrong with a line, if anything was.
+    /// Stores a line's error for the console, or clears the error on success. Returns the success value.
     pub(crate) fn taken<T>(&mut self, given: Result<T, LineError>, line: &str) -> Option<T> {
         let (given, refused) = match given {
             Ok(given) => (Some(given), None),
@@ -307,7 +307,7 @@ impl RunView {
         given
     }
 
-    /// Gives a command that a person chose, and keeps which broker that fails.
+    /// Applies a command that the user chose, and records which broker it takes down, if any.
     pub(crate) fn give_by_hand(&mut self, command: &Command) {
         let fails = match command {
             Command::Kill { node: NodeName::Node(id) }
@@ -322,7 +322,7 @@ impl RunView {
         self.session.borrow().player.lab.world().is_up(NodeId(broker))
     }
 
-    /// Kills a broker, or starts it; true if that fails it.
+    /// Kills a running broker, or starts a stopped one. Returns true if the broker was killed.
     pub(crate) fn press_power(&mut self, broker: i32) -> bool {
         self.clicks.1 += 1;
         let (node, is_up) = (NodeName::Node(broker), self.is_up(broker));
@@ -330,7 +330,7 @@ impl RunView {
         is_up
     }
 
-    /// Gives the next command of a routine, and the others once it has its answer.
+    /// Applies a routine's next command, and schedules the rest for when that command completes.
     pub(crate) fn go_on(&mut self, mut routine: Routine, on: &Callback<Act>) {
         let next = routine.next(self.session.borrow().player.lab.world());
         let Some(answer) = next.and_then(|command| self.give(&command)) else { return };
@@ -342,7 +342,7 @@ impl RunView {
         });
     }
 
-    /// Sends what a producer's card says.
+    /// Sends the record that is configured on a producer's card.
     pub(crate) fn send(&mut self, producer: NodeId) {
         let (view, next) = (self.scene.view.clone(), self.cards.get(&producer).cloned().unwrap_or_default());
         let (Some(topic), Some(card)) = (next.topic(&view), view.producer(producer)) else { return };
@@ -362,30 +362,30 @@ impl RunView {
         _ = self.give(&if card.rate.is_some() { Command::RateOff { producer } } else { Command::Rate { producer, rate, send } });
     }
 
-    /// Chooses what a producer's card sends next.
+    /// Sets the record that a producer's card sends next.
     pub(crate) fn choose(&mut self, producer: NodeId, next: NextRecord) {
         Rc::make_mut(&mut self.cards).insert(producer, next);
     }
 
-    /// Whether a thing has an inside to show.
+    /// Whether an item has an inside view.
     pub(crate) fn can_open(&self, thing: &Selected) -> bool {
         inside::can_open(self.session.borrow().player.lab.world(), thing)
     }
 
-    /// Shows this run beside itself with one thing changed, or alone again.
+    /// Shows this run side by side with a twin that has `change`. `None` closes the comparison.
     pub(crate) fn compare(&mut self, change: Option<Change>) {
         self.racks.open(&self.session.borrow().player.lab, change);
     }
 
-    /// Goes on with a run that the opened thing was compared with.
+    /// Switches to a twin that the inside view compared this run with.
     pub(crate) fn open_twin(&mut self, change: &Change) {
         let Some(mut twin) = self.inside.twin(change).cloned() else { return };
-        // Where nothing more happened to the thing, it was left behind.
+        // Catch up first: the twin stops advancing once nothing more happens to the opened item.
         while twin.follow(&self.session.borrow().player.lab, usize::MAX) {}
         self.go_on_with(twin);
     }
 
-    /// Goes on with the run that stands beside this one.
+    /// Switches to the twin that is shown side by side with this run.
     pub(crate) fn keep_twin(&mut self) {
         if let Some(twin) = self.racks.take_twin() {
             self.go_on_with(twin);
@@ -403,13 +403,13 @@ impl RunView {
         self.moved();
     }
 
-    // ---- what it looks like
+    // ---- rendering
 
     pub(crate) fn name(&self) -> AttrValue {
         self.overlay.name.clone().unwrap_or_else(|| self.session.borrow().runs.view.name.clone())
     }
 
-    /// The numbered chain on the scene and on the timeline.
+    /// The chain of causes that is numbered on the scene and on the timeline.
     pub(crate) fn chain(&self) -> &Rc<Vec<Line>> {
         self.overlay.chain.as_ref().unwrap_or(&self.why.lines)
     }
@@ -453,13 +453,13 @@ impl RunView {
         Some(producer_card::partitioner_note(ui, producer))
     }
 
-    /// The same run as lanes over time.
+    /// Renders the run as a space-time diagram.
     pub(crate) fn space_time(&self, ui: &Ui) -> Html {
         let at = (self.timeline.track(), self.session.borrow().player.lab.now());
         self.space_time.view(ui, &self.timeline.axes, at, self.selected.as_ref(), self.scene.layout.fold == Fold::Narrow)
     }
 
-    /// The sentence under the scene.
+    /// Renders the caption below the scene.
     pub(crate) fn caption(&self, ui: &Ui, has_background: bool) -> Html {
         let Narration { headline, because, why, earlier, place, .. } = &self.narration;
         html! { <Caption {ui} {headline} {because} why={why.clone()} earlier={*earlier} {has_background} has_outside={self.scene.view.has_outside()} {place} /> }

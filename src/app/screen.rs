@@ -1,6 +1,5 @@
-//! What is on the screen besides the panels: the run in focus, what is open around it, and what is said about the page.
+//! The screen's state apart from the panels: the displayed run, the open views, notices and announcements.
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::app::act::{MainView, RailPage, Selected, Setting, Sheet, Time};
 use crate::app::run_view::RunView;
 use crate::app::session::runs::{RunId, Source};
@@ -11,6 +10,7 @@ use crate::app::ui::settings::Settings;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::comparison::Side;
 use kafka_playground::scene::space_time;
+use kafka_playground::world::error::ScenarioError;
 use yew::AttrValue;
 
 pub(crate) struct Screen {
@@ -18,17 +18,17 @@ pub(crate) struct Screen {
     pub(crate) settings: Settings,
     pub(crate) open: Open,
     pub(crate) notice: Option<Notice>,
-    /// What the live region says, and for how long.
+    /// The text of the ARIA live region, and the real microseconds since it was set.
     pub(crate) status: (AttrValue, i64),
     pub(crate) run: RunView,
     /// Set while a panel has paused the run: the number of commands that the run had then.
     pub(crate) paused_by_panel: Option<usize>,
-    /// The page and the run from which the open comparison was started.
+    /// The rail page and the run from which the open comparison was started.
     pub(crate) compared_from: Option<(RailPage, RunId)>,
 }
 
 impl Screen {
-    /// Says something in the live region.
+    /// Announces a text in the ARIA live region.
     pub(crate) fn say(&mut self, words: impl Into<AttrValue>) {
         self.status = (words.into(), 0);
     }
@@ -42,7 +42,7 @@ impl Screen {
         self.run.apply_theme();
     }
 
-    /// Opens a page of the rail because a person asks for it.
+    /// Opens a page of the rail at the user's request.
     pub(crate) fn open(&mut self, page: RailPage) {
         self.open.has_closed_summary |= page == RailPage::None && self.open.page == RailPage::Summary;
         if page == RailPage::None && self.open.page == RailPage::Selection {
@@ -55,7 +55,7 @@ impl Screen {
         self.open.show_from_top();
     }
 
-    /// Pauses the run, so that the picture shows the instant that a panel is about. A server's cluster can't be paused.
+    /// Pauses the run, so that the scene shows the instant that a panel analyzes. A live cluster can't be paused.
     pub(crate) fn pause_for_panel(&mut self) {
         let player = &mut self.run.session.borrow_mut().player;
         if player.playing && !player.lab.is_followed() {
@@ -63,7 +63,7 @@ impl Screen {
         }
     }
 
-    /// Plays the run again once the panel that paused it is closed, or the user has given a command.
+    /// Resumes playback once the panel that paused it is closed, or the user has applied a command.
     pub(crate) fn resume_after_panel(&mut self) {
         let player = &mut self.run.session.borrow_mut().player;
         let is_open = self.open.page.is_about_an_instant() || self.run.racks.is_open();
@@ -83,7 +83,7 @@ impl Screen {
         self.run.racks.ask(Side::A);
     }
 
-    /// Shows another view.
+    /// Switches the stage to another view.
     pub(crate) fn go(&mut self, main: MainView) {
         self.open.main = main;
         self.run.inside.open(None);
@@ -91,7 +91,7 @@ impl Screen {
             self.open.page(RailPage::None);
         }
         if main == MainView::SpaceTime && self.open.page != RailPage::Question {
-            // Its colours are those of what is selected.
+            // The diagram is coloured by the selection, so make sure that something is selected.
             let latest =
                 || space_time::subject(&self.run.session.borrow().player.lab).map(|(partition, at)| Selected::Record(partition, at));
             let has_loss = self.run.scene.view.health.lost_after_ack > 0;
@@ -101,19 +101,19 @@ impl Screen {
         }
     }
 
-    /// Shows the inside of a thing in the scene's place, or the scene again.
+    /// Replaces the scene with an item's inside view. `None` returns to the scene.
     pub(crate) fn open_inside(&mut self, thing: Option<Selected>) {
         let thing = thing.filter(|thing| self.run.can_open(thing));
         if thing.is_some() {
             self.open.main = MainView::Cluster;
             self.select(thing.clone());
-            // Where the rail lies over the scene, it would hide what was asked for.
+            // Collapse the rail, because in narrow layouts it would cover the inside view.
             self.open.sheet = Sheet::Peek;
         }
         self.run.inside.open(thing);
     }
 
-    /// Shows the run beside itself with one thing changed, or alone again.
+    /// Shows the run side by side with a twin that has `change`. `None` closes the comparison.
     pub(crate) fn compare(&mut self, change: Option<Change>) {
         if change.is_some() {
             if self.run.racks.change().is_none() {
@@ -124,20 +124,20 @@ impl Screen {
             (self.run.selected, self.notice) = (None, None);
             self.open.page(RailPage::Alternatives);
             self.open.show_from_top();
-            // Where the rail lies over the scene, it would hide what was asked for.
+            // Collapse the rail, because in narrow layouts it would cover the comparison.
             self.open.sheet = Sheet::Peek;
         }
         self.run.compare(change);
     }
 
-    /// Another run is on the screen.
+    /// Resets the screen after the run was replaced.
     pub(crate) fn begin_again(&mut self) {
         self.open.main = MainView::Cluster;
         (self.notice, self.paused_by_panel, self.compared_from) = (None, None, None);
         self.run.begin_again();
     }
 
-    /// A finished run that promises something begins with its report, at its worst moment.
+    /// If the run is finished and has promises, opens its report and seeks to its worst moment.
     pub(crate) fn open_report(&mut self) {
         let was_playing = std::mem::take(&mut self.run.session.borrow_mut().player.playing);
         let Some(review) = self.run.review() else {
@@ -150,7 +150,7 @@ impl Screen {
         }
     }
 
-    /// Starts a cluster as a run of its own, and shows it.
+    /// Starts a new run from a scenario and shows it.
     pub(crate) fn start(&mut self, scenario: &str, source: Source) -> Result<(), ScenarioError> {
         self.run.session.borrow_mut().load(scenario, source)?;
         self.begin_again();

@@ -1,4 +1,5 @@
-//! Plays a figure in the browser, in place of its first picture. It asks for frames only while something moves and it is in view.
+//! Plays a figure in the browser, replacing its pre-rendered picture. Animation frames are only requested while the figure is moving and in
+//! view.
 
 use crate::figure::{Input, Place, Surroundings, figure};
 use crate::frames::Frames;
@@ -11,9 +12,12 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement, IntersectionObserver, IntersectionObserverEntry};
 use yew::prelude::*;
 
-/// Brings the figure to life that the build has written into `root`, with its sources in `data-` attributes.
+/// Makes the pre-rendered figure in `root` interactive, reading its sources from the `data-` attributes.
+///
+/// # Errors
+/// Fails if the figure's text or scenario cannot be parsed, or if its playback cannot be started.
 #[wasm_bindgen]
-#[allow(unreachable_pub)] // JavaScript reaches it
+#[allow(unreachable_pub)] // called from JavaScript
 pub fn mount(root: Element) -> Result<(), JsError> {
     let data = |name: &str| root.get_attribute(&format!("data-{name}")).unwrap_or_default();
     let words = Words::parse("", &data("words")).map_err(|error| JsError::new(&error.to_string()))?;
@@ -41,19 +45,19 @@ impl PartialEq for Props {
 
 enum Message {
     Input(Input),
-    /// So many real microseconds have passed.
+    /// An animation frame, with the elapsed wall-clock time in microseconds.
     Frame(i64),
     InView(bool),
 }
 
 struct Live {
     playback: Playback,
-    /// The fragment that opens the run in the lab. Packing it takes too long for every frame.
+    /// The URL fragment that opens the run in the lab. It is cached because encoding it is too slow to do on every frame.
     run_link: String,
     on_input: Callback<Input>,
     frames: Option<Frames>,
     is_in_view: bool,
-    /// Whether the focus was inside before this render, which may remove the focused button.
+    /// Whether the figure had focus before this render, which may remove the focused button.
     had_focus: bool,
     _on_intersection: Closure<dyn FnMut(Array)>,
 }
@@ -94,7 +98,8 @@ impl Component for Live {
                 if matches!(press, Press::Action(_) | Press::Switch(_)) {
                     self.playback.is_still = prefers_no_motion();
                 }
-                // The build has pressed every control. If the cluster refuses one in another order, the figure stays as it is.
+                // The build has tested every control. If the cluster rejects one because they are pressed in another order, the figure
+                // stays unchanged.
                 if let Err(error) = self.playback.press(press) {
                     web_sys::console::warn_1(&error.to_string().into());
                 }

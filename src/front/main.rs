@@ -1,4 +1,4 @@
-//! The front page. Natively this program writes the pages of all stories; in a browser it plays their figures, with the same components.
+//! The front page. The native program writes the static pages of all stories; in a browser, the same components play their figures.
 
 mod figure;
 #[cfg(target_arch = "wasm32")]

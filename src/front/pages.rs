@@ -1,4 +1,5 @@
-//! Writes the stories as static pages: text and first pictures can be read before any program has loaded, and without JavaScript.
+//! Writes the stories as static pages, so that the text and each figure's first picture are readable before the wasm loads, and without
+//! JavaScript.
 
 use crate::figure::{Place, Surroundings, figure, icon, sentences};
 use kafka_playground::story::article::{Article, Block, Chapter, Door, WordedFigure};
@@ -10,16 +11,19 @@ use std::path::Path;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The frame of every page; `{{name}}` marks what is filled in.
+/// The HTML template of every page, with `{{name}}` placeholders.
 const TEMPLATE: &str = include_str!("../../index.html");
-/// The story that stands at the root of the site. Every other has a folder of its name.
+/// The story at the root of the site. Every other story is in a folder with its name.
 const FRONT_PAGE: &str = "kafka";
-/// Folders that the site has for other things.
+/// Folder names that the site uses for other purposes, so stories cannot have them.
 const RESERVED: [&str; 6] = ["en", "ko", "figures", "icons", "questions", "samples"];
 
-/// Writes the pages of every folder in `stories` into `site`, where the compiled program has to be already.
+/// Writes the pages of every story folder in `stories` into `site`, which must already contain the compiled wasm.
 ///
-/// The variable `SITE_URL` gives the site's public address, which previews on other sites need.
+/// The environment variable `SITE_URL` gives the site's public URL, which link previews on other sites need.
+///
+/// # Errors
+/// Fails on an I/O error, an invalid story, or a story with a reserved name.
 pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
     let at = |path: &Path, error: std::io::Error| format!("{}: {error}", path.display());
     let program_bytes = fs::metadata(site.join("front_bg.wasm")).map_or(0, |file| file.len());
@@ -36,7 +40,7 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
             ));
         }
         let articles = read(&folder)?;
-        // The first language stands in the story's folder, and the other in a folder of its own.
+        // The first language is written to the story's folder, and the other to a subfolder.
         let base = if name == FRONT_PAGE { String::new() } else { format!("{name}/") };
         let address = |index: usize| if index == 0 { base.clone() } else { format!("{base}{}/", articles[index].lang.tag()) };
         let languages: Vec<(Lang, String)> = articles.iter().enumerate().map(|(index, article)| (article.lang, address(index))).collect();
@@ -59,7 +63,7 @@ pub(crate) fn write(stories: &Path, site: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// A story in each language that it has.
+/// Reads a story in every language for which it has a text.
 fn read(folder: &Path) -> Result<Vec<Article>, String> {
     let file = |name: &str| fs::read_to_string(folder.join(name)).ok().map(|text| text.replace("\r\n", "\n"));
     let parsed =
@@ -71,7 +75,7 @@ fn read(folder: &Path) -> Result<Vec<Article>, String> {
 /// One page of a story. Addresses are relative to the site's root.
 struct Page<'a> {
     article: &'a Article,
-    /// The story in this language.
+    /// The address of the story in this page's language.
     home: &'a str,
     address: String,
     languages: &'a [(Lang, String)],
@@ -80,7 +84,7 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// The way from this page to the site's root.
+    /// The relative path from this page to the site's root.
     fn site(&self) -> String {
         match self.address.matches('/').count() {
             0 => "./".to_owned(),
@@ -125,7 +129,7 @@ impl Page<'_> {
         Ok(self.document(&article.title, body))
     }
 
-    /// A figure on a page of its own, for a frame on another site.
+    /// A page with a single figure, for embedding in an iframe on another site.
     fn embedded(&self, worded: &WordedFigure) -> Result<String, String> {
         let has_it = |chapter: &&Chapter| chapter.figures().any(|other| Rc::ptr_eq(&other.figure, &worded.figure));
         let heading = self.article.chapters.iter().find(has_it).map(|chapter| &chapter.heading).filter(|heading| !heading.is_empty());
@@ -228,7 +232,7 @@ impl Page<'_> {
         Playback::new(worded.figure.clone(), worded.words.clone(), self.article.lang).map_err(|error| error.to_string())
     }
 
-    /// A figure's first instant, and what [`mount`](crate::live) needs to go on from there.
+    /// Renders a figure's initial state, with the data that [`mount`](crate::live) needs to play it.
     fn figure(&self, worded: &WordedFigure, place: Place, title: &str) -> Result<Html, String> {
         let (link_text, link) = match place {
             Place::Opening => (self.article.onward.as_str(), "#story".to_owned()),
@@ -270,7 +274,7 @@ impl Page<'_> {
         })
     }
 
-    /// What a reader without JavaScript gets in place of the controls.
+    /// The figure's captions as a list, shown in place of the controls when JavaScript is disabled.
     fn transcript(&self, worded: &WordedFigure) -> Result<Html, String> {
         let captions = transcript(&self.start(worded)?).map_err(|error| error.to_string())?;
         Ok(html! {

@@ -1,10 +1,10 @@
-//! Makes the draft of a question from any run, so that nobody begins with an empty file.
+//! Generates a draft question from any run, as a starting point for authors.
 
-use crate::world::error::{ScenarioError};
 use crate::kafka::record::is_internal;
 use crate::lab::runner::{self};
 use crate::world::command::{Command, Describe};
 use crate::world::describe::describe;
+use crate::world::error::ScenarioError;
 
 const EN: &str = "\
 title: What happens next?
@@ -26,7 +26,10 @@ second: 다른 답
 why: 이유를 한두 문장으로.
 ";
 
-/// The files of a question that asks at the end of a run what comes next. The error has the line where the run stopped.
+/// Generates the files of a question that asks what happens after the end of `run`.
+///
+/// # Errors
+/// If the run stops early, returns the line number and the error.
 pub fn draft(run: &str) -> Result<[(&'static str, String); 3], ScenarioError> {
     let run = run.trim_end();
     let outcome = runner::run(&format!("{run}\n\nwait 15s\n"));

@@ -1,6 +1,6 @@
-//! The shelf: every question in its order, with all that a list shows, so that no question loads before it is opened.
+//! The question index: lists all questions in order with their titles and thumbnails, so that a question is only loaded when it is opened.
 //!
-//! A line is a section, `First steps | 첫걸음`, or a question in it, `FOLDER | PICTURE | TITLE | TITLE IN KOREAN`.
+//! Each line is either a section heading, `First steps | 첫걸음`, or a question in that section, `FOLDER | PICTURE | TITLE | TITLE IN KOREAN`.
 
 use super::{Question, QuestionError, Run, Texts, Thing, lesson};
 use crate::lab::Lab;
@@ -22,12 +22,12 @@ pub struct Section {
 pub struct Entry {
     /// The name of the question's folder.
     pub folder: String,
-    /// The decisive instant: a row for each broker with a cell for each partition, or, if the question is about a group, for each member.
+    /// A thumbnail of the decisive instant: one row per broker (per member, if the question is about a group) and one cell per partition.
     pub picture: Vec<Vec<Cell>>,
     title: [String; 2],
 }
 
-/// A cell of the small picture.
+/// A cell of a question's thumbnail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cell {
     Leader,
@@ -53,7 +53,8 @@ const LETTERS: [(char, Cell); 7] = [
 ];
 
 impl Section {
-    /// The questions of a lesson, each named by the lesson's link and its number. Their pictures would need a run of each.
+    /// Lists the questions of a lesson, each identified by the lesson's link and its number. Thumbnails stay empty, because they would
+    /// require running every question.
     pub fn of_lesson(link: &str) -> Result<Section, QuestionError> {
         let text = lesson(link).and_then(Result::ok).unwrap_or_default();
         let entry = |(number, texts): (usize, Texts)| {
@@ -70,7 +71,7 @@ impl Section {
 }
 
 impl Entry {
-    /// The entry of a question that has run.
+    /// Builds the entry for a question, taking the thumbnail from its run.
     pub fn new(folder: &str, question: &Question, run: &Run) -> Entry {
         Entry { folder: folder.to_owned(), picture: picture(&run.lab, run.shows(run.asked_at)), title: titles(question) }
     }
@@ -93,7 +94,7 @@ pub fn titles(question: &Question) -> [String; 2] {
     [Lang::En, Lang::Ko].map(|lang| question.words(lang).get("title").unwrap_or_default().text())
 }
 
-/// Reads an index.
+/// Parses the index file.
 pub fn parse(text: &str) -> Result<Vec<Section>, QuestionError> {
     let mut sections: Vec<Section> = Vec::new();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
@@ -112,7 +113,8 @@ pub fn parse(text: &str) -> Result<Vec<Section>, QuestionError> {
     Ok(sections)
 }
 
-/// Draws what the lab's playhead is at: the members of the group that is pointed at, otherwise the replicas of the partition that is pointed at, or of all.
+/// Draws the thumbnail at the lab's playhead: the members of the highlighted group, or else the replicas of the highlighted partition, or
+/// else all replicas.
 fn picture(lab: &Lab, shown: Option<&Thing>) -> Vec<Vec<Cell>> {
     let mut memory = Memory::default();
     memory.follow(lab.facts());

@@ -1,6 +1,6 @@
-//! Questions: a run stops at the decisive instant, asks what will happen, and judges the guess by how it goes on.
+//! Quiz questions: a run pauses at the decisive instant, asks what will happen, and checks the guess against the rest of the run.
 //!
-//! A question is a folder of three texts, `scenario.txt`, `en.txt` and `ko.txt`; `docs/guides/questions.md` says how to write one. Several of
+//! A question is a folder of three files, `scenario.txt`, `en.txt` and `ko.txt`; `docs/guides/questions.md` says how to write one. Several of
 //! them in one text are a lesson.
 
 mod draft;
@@ -22,12 +22,12 @@ use crate::text::{Arg, Lang, Rich, fill};
 use scenario::Scenario;
 use std::fmt;
 
-/// Where a question is wrong, and why it can't be used.
+/// An error in a question's files, with its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuestionError {
-    /// Empty for a lesson, which has all of them.
+    /// The file name. Empty for a lesson, which holds all files in one text.
     pub file: &'static str,
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
     pub why: String,
 }
@@ -42,26 +42,30 @@ impl fmt::Display for QuestionError {
 }
 
 impl QuestionError {
-    /// The same mistake in a lesson, whose lines are counted through all its files.
+    /// Drops the file name, because a lesson's line numbers run through all of its files.
     pub fn in_lesson(self) -> QuestionError {
         QuestionError { file: "", ..self }
     }
 }
 
-/// Chooses a value of each axis by its index. An axis that a question lacks is 0.
+/// The index of the chosen value on each axis; 0 for an axis that the question doesn't have.
 pub type Choice = [usize; 2];
 
+/// A parsed quiz question: its scenario, its answer options and its wording.
 #[derive(Clone, Debug)]
 pub struct Question {
     scenario: String,
     axes: Vec<Axis>,
     options: Vec<String>,
-    /// In one language or both.
+    /// The wording in English, Korean or both.
     words: Vec<(Lang, Words)>,
 }
 
 impl Question {
-    /// Reads the texts of a question: its scenario, and its words in English, Korean or both.
+    /// Parses a question's scenario and its wording in English, Korean or both.
+    ///
+    /// # Errors
+    /// Fails if the scenario or both language files are missing, if a file is malformed, or if the wording doesn't match the scenario.
     pub fn parse(Texts([scenario, en, ko]): &Texts) -> Result<Question, QuestionError> {
         let scenario = scenario.as_deref().ok_or_else(|| scenario::wrong(1, "found no scenario, expected one"))?;
         let axes = scenario::axes(scenario)?;
@@ -82,40 +86,40 @@ impl Question {
         Ok(Question { options: own.options, ..question })
     }
 
-    /// The words in a language, or else in the one that the question has.
+    /// The wording in `lang`, falling back to the only language that the question has.
     pub fn words(&self, lang: Lang) -> &Words {
         let (_, words) = self.words.iter().find(|(of, _)| *of == lang).unwrap_or(&self.words[0]);
         words
     }
 
-    /// What can be answered: keys of the words, or names of things on the scene, which are clicked.
+    /// The answer options. Each is either a key in the wording (a button) or the name of an object to click on the scene.
     pub fn options(&self) -> &[String] {
         &self.options
     }
 
-    /// An option as its button says it.
+    /// The button label of the option with this index.
     pub fn label(&self, lang: Lang, option: usize) -> Rich {
         let Some(option) = self.options.get(option) else { return Rich::default() };
         self.words(lang).get(option).unwrap_or_else(|| fill("%0", &[Arg::Name(option)]))
     }
 
-    /// What "Try it" varies: nothing, one row of values, or a grid. The first axis has the most values and goes across.
+    /// The zero, one or two axes that "Try it" varies. The first axis has the most values and is horizontal.
     pub fn axes(&self) -> &[Axis] {
         &self.axes
     }
 
-    /// The question's own values.
+    /// The values that the question itself uses, marked with `=` in the scenario.
     pub fn own(&self) -> Choice {
         [0, 1].map(|axis| self.axes.get(axis).map_or(0, |axis| axis.own))
     }
 
-    /// Every square of the grid, row by row; the question's own run alone if there is nothing to try.
+    /// Every combination of axis values, row by row. Yields a single choice if there are no axes.
     pub fn choices(&self) -> impl Iterator<Item = Choice> + use<> {
         let [across, down] = [0, 1].map(|axis| self.axes.get(axis).map_or(1, |axis| axis.values.len()));
         (0..down).flat_map(move |row| (0..across).map(move |column| [column, row]))
     }
 
-    /// The scenario with these values.
+    /// The scenario text with the chosen values substituted.
     fn scenario(&self, choice: Choice) -> String {
         scenario::with(&self.scenario, &self.axes, choice)
     }

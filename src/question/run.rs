@@ -1,4 +1,4 @@
-//! Runs a question and judges it: which option proves right, since when, and what became of the records.
+//! Runs a question and evaluates it: which option is correct, when that is decided, and what happened to the records.
 
 use super::scenario::{Goal, Mark, Scenario, wrong};
 use super::{Choice, Question, QuestionError, Thing};
@@ -15,36 +15,37 @@ use crate::world::apply::Refusal;
 use crate::world::script::answer_matches;
 use std::fmt::Write;
 
-/// So much later, everybody concerned has heard of what a leader, a controller or a coordinator decided.
+/// Time allowed for a decision of a leader, controller or coordinator to reach all affected nodes.
 const HEARD: Micros = 10 * MILLISECOND;
-/// The longest run of a question. Anyone can send one, and none should block the page for long.
+/// The step limit for a question's run. Questions are untrusted input and must not block the page for long.
 const STEPS: u64 = 2_000_000;
 
 /// A question's run, recorded to its end.
 #[derive(Clone, Debug)]
 pub struct Run {
-    /// The playhead is where the question asks. To play shows the outcome; to act begins a branch, as everywhere.
+    /// The recorded run, with the playhead at the instant of the question. Playing reveals the outcome; a command starts a branch, as
+    /// usual.
     pub lab: Lab,
     pub asked_at: Micros,
     /// The first instant at which the outcome can be seen.
     pub decided_at: Micros,
-    /// The number of the fact that decided it; `None` if what was true when the question asked stays true.
+    /// The number of the deciding fact; `None` if the goal already held when the question was asked.
     pub outcome: Option<u64>,
-    /// The index of the option that proves right; none if the class answers aloud.
+    /// The index of the correct option; `None` for an open question without options.
     pub right: Option<usize>,
-    /// For each option what is clicked on the scene; `None` if it is a button.
+    /// For each option, the object to click on the scene; `None` if the option is a button.
     pub things: Vec<Option<Thing>>,
     says: Vec<(Micros, String)>,
-    /// When the cluster stopped waiting for somebody and went on.
+    /// The instants at which the cluster stopped waiting for a node and continued without it.
     went_on: Vec<Micros>,
     shows: Vec<(Micros, Thing)>,
-    /// What is different in the run that can be seen beside this one, once there is an answer.
+    /// The change applied to the twin run, which can be shown beside this run after the user has answered.
     pub twin: Option<Change>,
 }
 
 impl Run {
-    /// The key of the caption at an instant, and the last instant at which it is shown. It ends with the next one, with the decision, and when
-    /// the cluster stops waiting for a node, because that may make it untrue.
+    /// The key of the caption shown at `at`, and the last instant at which it is shown. A caption ends when the next one starts, when the
+    /// outcome is decided, or when the cluster stops waiting for a node, because that may make the caption false.
     pub fn says(&self, at: Micros) -> Option<(&str, Micros)> {
         let (since, key) = self.says.iter().rfind(|(from, _)| *from <= at)?;
         let ends = self.says.iter().map(|(from, _)| from).chain(&self.went_on).filter(|end| since < *end);
@@ -52,7 +53,7 @@ impl Run {
         (at < end).then_some((key.as_str(), end - 1))
     }
 
-    /// What is pointed at, at an instant.
+    /// The object that is highlighted at `at`.
     pub fn shows(&self, at: Micros) -> Option<&Thing> {
         thing_at(&self.shows, at)
     }
@@ -62,14 +63,14 @@ fn thing_at(shows: &[(Micros, Thing)], at: Micros) -> Option<&Thing> {
     shows.iter().rfind(|(from, _)| *from <= at).map(|(_, thing)| thing)
 }
 
-/// What became of the records of a run; the worst of all counts.
+/// What happened to the records of a run, ordered from best to worst. The worst case is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Ending {
-    /// All are acknowledged and in their order.
+    /// All records were acknowledged and are in order.
     Kept,
     /// A record comes before one of the same partition that was sent earlier.
     OrderChanged,
-    /// A producer still waits for an answer.
+    /// A producer is still waiting for a response.
     Unanswered,
     /// A producer gave up with this error.
     Failed(&'static str),
@@ -91,18 +92,22 @@ impl Ending {
     }
 }
 
-/// A run of "Try it".
+/// The result of one run in the "Try it" grid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Variant {
     pub ending: Ending,
-    /// The index of the option that proves right with these values, if one does.
+    /// The index of the option that is correct with these values, if any.
     pub option: Option<usize>,
-    /// The scenario that opens this run.
+    /// The scenario text that reproduces this run.
     pub text: String,
 }
 
 impl Question {
-    /// Runs the question with its own values.
+    /// Runs the question with its default values.
+    ///
+    /// # Errors
+    /// Fails if a command fails or has an unexpected answer, if no goal holds, or if an option is neither a key in the wording nor an
+    /// object on the scene.
     pub fn run(&self) -> Result<Run, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(self.own()))?;
         let Played { runner, asked, verdict, unmet, says, shows, twin } = play(&scenario, true)?;
@@ -114,9 +119,9 @@ impl Question {
         lab.seek_command(asked);
         let asked_at = lab.now();
         let (decided_at, outcome) = match &verdict {
-            // Nothing is judged, so the whole run is the answer.
+            // An open question has no goal, so the whole run is the answer.
             None => (lab.end_at(), None),
-            // What held all the time is decided just before the next command, which may change it.
+            // A goal that held all along is decided just before the next command, which may change it.
             Some(Verdict { goal, at, .. }) if goal.holds(lab.world()) => ((at - 1).max(asked_at), None),
             Some(Verdict { goal, at, .. }) => {
                 let since = since(&mut lab, goal, asked_at, *at);
@@ -138,7 +143,7 @@ impl Question {
         Ok(Run { lab, asked_at, decided_at, outcome, right, things, says, went_on, shows, twin })
     }
 
-    /// Runs one square of "Try it".
+    /// Runs the scenario with one combination of values from the "Try it" grid.
     pub fn square(&self, choice: Choice) -> Result<Variant, QuestionError> {
         let scenario = Scenario::parse(&self.scenario(choice))?;
         let played = play(&scenario, false)?;
@@ -147,7 +152,7 @@ impl Question {
     }
 }
 
-/// Whether the cluster stops waiting for somebody and goes on without them.
+/// Whether the fact means that the cluster stopped waiting for a node and continued without it.
 fn goes_on(fact: &Fact) -> bool {
     match fact {
         Fact::BrokerFenced { .. } | Fact::MemberLeft { .. } => true,
@@ -162,16 +167,16 @@ fn goes_on(fact: &Fact) -> bool {
 struct Verdict<'a> {
     goal: &'a Goal,
     at: Micros,
-    /// How many commands had been given. Goals with as many commands before them are judged together.
+    /// The number of commands applied before the goal. Goals with the same number are evaluated together.
     place: usize,
 }
 
 struct Played<'a> {
     runner: Runner<Lab>,
-    /// How many commands were given before the question asks.
+    /// The number of commands applied before the `ask` line.
     asked: usize,
     verdict: Option<Verdict<'a>>,
-    /// What the commands of goals answered that did not hold.
+    /// The actual answers of the goals that did not hold, for the error message.
     unmet: String,
     says: Vec<(Micros, String)>,
     shows: Vec<(Micros, Thing)>,
@@ -208,7 +213,7 @@ impl<'a> Played<'a> {
         let lab = &mut self.runner.target;
         let now = lab.now();
         let place = lab.commands().len();
-        // What comes before the first mark sets the scene up.
+        // The commands before the first directive are setup.
         if lab.opening() == 0 {
             lab.opened(place.min(scenario.script.opening()));
         }
@@ -244,7 +249,7 @@ impl<'a> Played<'a> {
 }
 
 impl Goal {
-    /// What its command answers, without leaving a trace in the world.
+    /// Runs the goal's command on a clone of the world and returns the answer.
     pub(crate) fn answer(&self, world: &World) -> Result<Vec<String>, Refusal> {
         let mut world = world.clone();
         let id = world.apply(&self.command)?;
@@ -256,7 +261,7 @@ impl Goal {
     }
 }
 
-/// The number of the latest fact. Of several in one step, the one about the partition that is shown counts.
+/// The number of the latest fact. If the last step emitted several facts, prefers one about the highlighted partition.
 fn outcome(lab: &Lab, shown: Option<&Thing>) -> Option<u64> {
     let (latest, last) = lab.facts().since(0).next_back()?;
     let mut of_step = lab.facts().since(0).rev().take_while(|(_, entry)| entry.step == last.step);
@@ -268,7 +273,7 @@ fn outcome(lab: &Lab, shown: Option<&Thing>) -> Option<u64> {
     Some(of_it.map_or(latest, |(number, _)| number))
 }
 
-/// The first instant since which a goal holds that does not hold at `before`, but does at `after`.
+/// Binary search for the first instant at which `goal` holds. The goal must be false at `before` and true at `after`.
 fn since(lab: &mut Lab, goal: &Goal, mut before: Micros, mut after: Micros) -> Micros {
     while after - before > 1 {
         let middle = before + (after - before) / 2;
@@ -278,7 +283,7 @@ fn since(lab: &mut Lab, goal: &Goal, mut before: Micros, mut after: Micros) -> M
     after
 }
 
-/// The worst that happened to a producer.
+/// The worst delivery result of any producer.
 fn ending(lab: &Lab) -> Ending {
     let Some(report) = Summary::default().follow(lab, 0) else { return Ending::Kept };
     let of = |client: &ClientReport| {

@@ -1,28 +1,29 @@
-//! The scenario of a question: the scenario language, four commands that only questions know, and values to try.
+//! Parses a question's scenario: the scenario language, plus four directives (`say`, `show`, `ask`, `goal`) and `{…}` lists of values to
+//! try.
 
-use crate::world::error::{ScenarioError};
 use super::{Choice, QuestionError};
 use crate::world::command::Command;
+use crate::world::error::ScenarioError;
 use crate::world::script::{ANSWER, Script};
 use std::cmp::Reverse;
 
 const FILE: &str = "scenario.txt";
-/// As many buttons as fit below the scene.
+/// The number of buttons that fit below the scene.
 const MOST_OPTIONS: usize = 4;
-/// As many squares as fit into the rail.
+/// The number of "Try it" cells that fit across the side panel.
 const MOST_VALUES: usize = 12;
 
 pub(super) fn wrong(line: usize, why: impl Into<String>) -> QuestionError {
     QuestionError { file: FILE, line, why: why.into() }
 }
 
-/// Values that "Try it" puts in turn where `{…}` stands in the scenario.
+/// The values that "Try it" substitutes, one at a time, for a `{…}` placeholder in the scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
     pub values: Vec<String>,
-    /// The index of the question's own value.
+    /// The index of the value that the question itself uses.
     pub own: usize,
-    /// What stands between the braces. The same text in several places is one axis.
+    /// The text between the braces. Placeholders with the same text share one axis.
     text: String,
 }
 
@@ -53,7 +54,7 @@ pub(crate) fn axes(text: &str) -> Result<Vec<Axis>, QuestionError> {
     Ok(axes)
 }
 
-/// A scenario with chosen values in place of every `{…}`.
+/// Returns the scenario text with every `{…}` replaced by its chosen value.
 pub(crate) fn with(text: &str, axes: &[Axis], choice: Choice) -> String {
     let chosen = |inside: &str| {
         let (axis, index) = axes.iter().zip(choice).find(|(axis, _)| axis.text == inside)?;
@@ -62,7 +63,7 @@ pub(crate) fn with(text: &str, axes: &[Axis], choice: Choice) -> String {
     replace(text, |inside| Ok(chosen(inside).unwrap_or_default())).unwrap_or_default()
 }
 
-/// Replaces every `{…}` outside of comments by what `value` gives for its inside.
+/// Replaces every `{…}` outside of comments with the result of calling `value` on the text between the braces.
 fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) -> Result<String, QuestionError> {
     let mut replaced = String::new();
     for (number, line) in (1..).zip(text.split_inclusive('\n')) {
@@ -78,7 +79,7 @@ fn replace(text: &str, mut value: impl FnMut(&str) -> Result<String, String>) ->
     Ok(replaced)
 }
 
-/// Decides for an option if a command has this answer.
+/// Makes `option` the correct one if `command` returns `answer`.
 #[derive(Clone, Debug)]
 pub(crate) struct Goal {
     /// An index of [`Scenario::options`].
@@ -87,14 +88,14 @@ pub(crate) struct Goal {
     pub(crate) answer: Vec<String>,
 }
 
-/// What only questions know.
+/// A scenario line that is not part of the ordinary scenario language.
 #[derive(Clone, Debug)]
 pub(crate) enum Mark {
-    /// The caption from here on.
+    /// Shows the caption with this key from here on.
     Say(String),
-    /// The thing pointed at from here on.
+    /// Highlights the object with this name from here on.
     Show(String),
-    /// What is different in the run that can be seen beside this one, once there is an answer.
+    /// The change applied to the twin run, which can be shown beside this run after the user has answered.
     Twin(String),
     Ask,
     Goal(Goal),
@@ -103,7 +104,7 @@ pub(crate) enum Mark {
 #[derive(Clone, Debug)]
 pub(crate) struct Scenario {
     pub(crate) script: Script,
-    /// With their lines, in order.
+    /// The directives with their line numbers, in order.
     pub(crate) marks: Vec<(usize, Mark)>,
     pub(crate) options: Vec<String>,
     /// The line of `ask`.
@@ -111,7 +112,7 @@ pub(crate) struct Scenario {
 }
 
 impl Scenario {
-    /// Parses the scenario of a question, which has to ask something.
+    /// Parses a question's scenario, which must contain an `ask` followed by a command.
     pub(super) fn parse(text: &str) -> Result<Scenario, QuestionError> {
         let scenario = Scenario::parse_part(text)?;
         if scenario.ask_line == 0 || scenario.script.steps.last().is_none_or(|last| last.line_no <= scenario.ask_line) {
@@ -120,10 +121,10 @@ impl Scenario {
         Ok(scenario)
     }
 
-    /// Parses commands and marks, with or without an `ask`.
+    /// Parses commands and directives, with or without an `ask`.
     pub(crate) fn parse_part(text: &str) -> Result<Scenario, QuestionError> {
         let (mut marks, mut options, mut ask_line) = (Vec::new(), Vec::new(), 0);
-        // Where a mark stood, a line stays blank, so that errors in commands name the right line.
+        // Directives are replaced by blank lines, so that errors in commands report the right line number.
         let mut commands = String::new();
         let mut lines = (1..).zip(text.lines()).peekable();
         while let Some((number, line)) = lines.next() {
@@ -162,7 +163,7 @@ impl Scenario {
                 _ => {
                     commands.push_str(line);
                     commands.push('\n');
-                    // An answer may look like a mark.
+                    // Copy an expected answer verbatim: its lines may look like directives.
                     while line == ANSWER
                         && let Some((_, answer)) = lines.next_if(|(_, line)| !line.trim().is_empty())
                     {
@@ -184,7 +185,7 @@ impl Scenario {
     }
 }
 
-/// The option and the command of a line `goal OPTION COMMAND`.
+/// Parses a line `goal OPTION COMMAND` into the option's index and the command.
 fn goal(number: usize, line: &str, options: &[String]) -> Result<(usize, Command), QuestionError> {
     let (_, rest) = split_word(line);
     let (name, command) = split_word(rest);
@@ -192,7 +193,7 @@ fn goal(number: usize, line: &str, options: &[String]) -> Result<(usize, Command
         let expected = if options.is_empty() { "`ask` before any goal".to_owned() } else { format!("one of `{}`", options.join("`, `")) };
         return Err(wrong(number, format!("found `{name}`, expected {expected}")));
     };
-    // Spaces in place of what comes before it keep the columns in errors right.
+    // Pad the command with spaces, so that errors report the right column.
     let padded = " ".repeat(line.chars().count() - command.chars().count()) + command;
     match Command::parse_line(&padded).map_err(|error| wrong(number, error.to_string()))? {
         Some(command @ (Command::Describe(_) | Command::Read { .. })) => Ok((option, command)),

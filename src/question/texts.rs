@@ -1,22 +1,22 @@
-//! The texts of questions: the three files of a folder, or one text in which several questions stand below each other and travel as a lesson.
+//! The source files of questions: the three files of a folder, or a lesson, which concatenates several questions into one shareable text.
 
 use super::QuestionError;
 use crate::lab::link::{self, LinkError};
 use std::fmt;
 
-/// A question's scenario, and its words in English and Korean.
+/// The file names of a question's scenario, English wording and Korean wording.
 pub const FILES: [&str; 3] = ["scenario.txt", "en.txt", "ko.txt"];
-/// In a lesson, each file begins below a line with this and its name.
+/// In a lesson, each file starts with a line that has this prefix followed by the file name.
 const HEAD: &str = "=== ";
-/// The link of a lesson begins like this; that of a run has its playhead in this place.
+/// The prefix of a lesson's link. A run's link has its playhead in place of the `q`.
 const LINK: &str = "1.q.";
 
-/// What the files of one question say, in the order of [`FILES`]. One language is enough.
+/// The contents of one question's files, in the order of [`FILES`]. One language is enough.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Texts(pub [Option<String>; 3]);
 
 impl Texts {
-    /// The questions of a lesson in their order. A file that the last question has already begins the next one.
+    /// Splits a lesson into its questions. A file name that the current question already has starts the next question.
     pub fn of_lesson(lesson: &str) -> Result<Vec<Texts>, QuestionError> {
         let mut all: Vec<Texts> = Vec::new();
         let mut file = None;
@@ -29,7 +29,7 @@ impl Texts {
                     all.push(Texts::default());
                 }
                 file = Some(index);
-                // So many blank lines before it, and errors name the lesson's own lines.
+                // Prepend blank lines, so that errors report line numbers of the whole lesson.
                 all.last_mut().into_iter().for_each(|last| last.0[index] = Some("\n".repeat(number)));
             } else if let Some(text) = file.and_then(|index| all.last_mut()?.0[index].as_mut()) {
                 text.push_str(line);
@@ -41,7 +41,7 @@ impl Texts {
         Ok(all)
     }
 
-    /// The question with this number in the lesson of a link, from 1.
+    /// The question with this 1-based number in the lesson that `link` encodes.
     pub fn of_link(link: &str, number: usize) -> Option<Texts> {
         let lesson = Texts::of_lesson(&lesson(link)?.ok()?).ok()?;
         lesson.into_iter().nth(number.checked_sub(1)?)
@@ -65,7 +65,7 @@ pub fn link_of(lesson: &str) -> String {
     format!("{LINK}{}", link::pack(lesson, 0))
 }
 
-/// The lesson of a link; none if the link is that of a run.
+/// Decodes the lesson in a link; `None` if the link is not a lesson's link.
 pub fn lesson(link: &str) -> Option<Result<String, LinkError>> {
     link.starts_with(LINK).then(|| link::unpack(link, LINK.len()).map(|(lesson, _)| lesson))
 }

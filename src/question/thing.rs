@@ -1,4 +1,4 @@
-//! The things on the scene that a question points at, or that are clicked as an answer.
+//! Objects on the scene that a question highlights, or that the user clicks as an answer.
 
 use crate::kafka::record::TopicPartition;
 use crate::sim::NodeId;
@@ -17,7 +17,7 @@ pub enum Thing {
 }
 
 impl Thing {
-    /// What has this name in a world: `broker-1`, `p1`, `orders`, `orders-0`, `orders-0@6`, or a group's name.
+    /// Looks up an object by name: `broker-1`, `p1`, `orders`, `orders-0`, `orders-0@6`, or a group's name.
     pub fn find(world: &World, name: &str) -> Option<Thing> {
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
         if let Some(node) = world.client(name).or_else(|| servers.into_iter().find(|node| *world.name(*node) == *name)) {

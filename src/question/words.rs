@@ -1,4 +1,4 @@
-//! The words of a question in one language: a line for each, as `key: text`.
+//! The wording of a question in one language, as lines of `key: text`.
 
 use super::QuestionError;
 use super::scenario::{Mark, Scenario};
@@ -6,15 +6,15 @@ use crate::kafka::config::nearest::nearest;
 use crate::sim::SortedMap;
 use crate::text::{Rich, fill};
 
-/// How much fits into a line below the scene. A Korean letter is as wide as two Latin ones.
+/// The number of Latin characters that fit on a line below the scene. A Korean character counts as two.
 const LINE: usize = 60;
 
 #[derive(Clone, Debug)]
 pub struct Words {
     file: &'static str,
-    /// With their lines.
+    /// The line number and text for each key.
     texts: SortedMap<String, (usize, Rich)>,
-    /// The line below the last text.
+    /// The line number after the last text, where missing keys are reported.
     end: usize,
 }
 
@@ -42,12 +42,12 @@ impl Words {
         self.texts.get(key).map(|(_, text)| text.clone())
     }
 
-    /// Every key, with its line and its text.
+    /// Every key, with its line number and its text.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, usize, &Rich)> {
         self.texts.iter().map(|(key, (line, text))| (key.as_str(), *line, text))
     }
 
-    /// Whether every text is there that a scenario needs, none that nobody would see, and none too long for its place.
+    /// Checks that every key that the scenario needs is present, that no key is unused, and that no text is too long to be displayed.
     pub(super) fn check(&self, scenario: &Scenario, axes: usize) -> Result<(), QuestionError> {
         let needed = [("title", 1), ("core", 2), ("ask", 2), ("why", 2)];
         let trying = [("try", 1), ("across", 1), ("down", 1)].into_iter().take(if axes > 0 { axes + 1 } else { 0 });

@@ -1,12 +1,12 @@
-//! What the caption under the scene can say, and when each statement holds. `narrator` chooses among them, and the words come from `text`.
+//! The captions that can appear under the scene, and when each one is true. `narrator` chooses among them, and `text` provides the wording.
 
-use crate::kafka::protocol::Api;
 use super::journey::{self, Journey, Step};
 use super::view::{AckView, BrokerState, BrokerView, ClusterView, ConsumerView, GroupView, OutsideView, PartitionView};
 use super::waiting::{self, Waiting};
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, Kind};
 use crate::kafka::fault::Fault;
+use crate::kafka::protocol::Api;
 use crate::kafka::record::TopicPartition;
 use crate::lab::why::Question;
 use crate::sim::{Micros, NodeId};
@@ -16,14 +16,14 @@ use crate::world::trace::Entry;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-/// What the caption says.
+/// The content of a caption, independent of language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caption {
-    /// Acknowledged records are gone because the new leader doesn't have them; `position` is the first.
+    /// Acknowledged records are lost because the new leader doesn't have them; `position` is that of the first lost record.
     Lost { partition: TopicPartition, position: OffsetAndEpoch, leader: i32, failover: Failover },
-    /// `replicas` are in the order of the assignment, by which leaders are chosen. `silent` is how long the old leader had not been heard from,
-    /// if its session expired. Which records are lost is only known once the new leader has taken over; `gone` are those that were sent with
-    /// acks=0 and are in no log.
+    /// A partition has a new leader. `replicas` are in assignment order, which decides elections. `silent` is the time since the old
+    /// leader's last heartbeat, if its session expired. `failover` reports lost records and is only known once the new leader has taken
+    /// over. `gone` counts the records that were sent with acks=0 and are in no log.
     Elected {
         partition: TopicPartition,
         leader_epoch: i32,
@@ -35,11 +35,11 @@ pub enum Caption {
         failover: Option<Failover>,
         gone: usize,
     },
-    /// No replica that may lead is in the cluster; `barred` are those that are there, but may not.
+    /// No replica is available to lead. `barred` are the replicas that are alive but not eligible.
     Offline { partition: TopicPartition, barred: Vec<i32> },
     /// A follower truncated its log to match its leader's.
     Truncated { partition: TopicPartition, broker: i32, from: i64, to: i64 },
-    /// `silent` is how long the broker had not been heard from, if its session expired.
+    /// The controller fenced a broker. `silent` is the time since the broker's last heartbeat, if its session expired.
     Fenced { broker: i32, silent: Option<Micros> },
     /// A broker's ZooKeeper session ended; `silent` as in `Fenced`.
     SessionEnded { broker: i32, silent: Option<Micros> },
@@ -53,40 +53,40 @@ pub enum Caption {
     Activated { controller: i32, epoch: i32 },
     /// There is no active controller; `electing` if a majority of the voters is up to elect one.
     NoController { electing: bool },
-    /// `gone` have left the ISR.
+    /// The replicas in `gone` have left the ISR.
     IsrShrank { partition: TopicPartition, gone: Vec<i32>, isr: Vec<i32> },
-    /// `back` have joined the ISR.
+    /// The replicas in `back` have joined the ISR.
     IsrGrew { partition: TopicPartition, back: Vec<i32>, isr: Vec<i32> },
-    /// A command made this happen to a client's request.
+    /// A command injected a fault into a client's request.
     Injected { server: Rc<str>, api: Api, client: Rc<str>, fault: Fault },
     /// A leader refused a write. `min` is `min.insync.replicas`.
     Refused { partition: TopicPartition, error: ErrorCode, isr: Vec<i32>, min: i32 },
-    /// A step on the way of a record.
+    /// A step in a record's journey from its producer to its ack.
     Record(Journey),
-    /// A program outside of the simulation has waited for acks and got none, because of this.
+    /// An external client has not received the acks it is waiting for; `waiting` is the reason.
     NoAck { node: NodeId, client: Rc<str>, waiting: Waiting },
-    /// `missing` are the members that have not joined yet.
+    /// A group is rebalancing. `missing` are the members that have not joined yet.
     Rebalancing { group: Rc<str>, missing: Vec<Rc<str>> },
-    /// A broker is down and its session has not expired yet; `left` is what remains of it. The controller still has it as the leader of `leads`.
-    /// `client` is a program outside that gets no ack because of that.
+    /// A broker is down, but its session expires only after `left`, so the controller still lists it as the leader of `leads`. `client` is
+    /// an external client that gets no ack as a result.
     Unnoticed { broker: i32, left: Micros, leads: Vec<TopicPartition>, client: Option<(NodeId, Rc<str>)> },
     /// Brokers are down and fenced.
     Down { brokers: Vec<i32>, under_replicated: usize },
     /// A broker is paused.
     Paused { broker: i32 },
-    /// A broker is starting; `waits` until the session of the process before it has run out.
+    /// A broker is starting; `waits` if it must wait for the session of its previous process to expire.
     Starting { broker: i32, waits: bool },
     /// A broker is handing its leaderships over.
     Stopping { broker: i32 },
-    /// `one_way` if only packets in this direction are dropped.
+    /// A link is cut; `one_way` if only packets from `from` to `to` are dropped.
     LinkCut { ends: (NodeId, NodeId), from: Rc<str>, to: Rc<str>, one_way: bool },
     /// Acknowledged records were lost earlier in the run.
     LostBefore { partition: TopicPartition, position: OffsetAndEpoch, count: usize },
-    /// A consumer can't read on, though all brokers are well.
+    /// A consumer can't make progress although all brokers are healthy.
     Waits { node: NodeId, consumer: Rc<str>, waiting: Waiting },
-    /// A group has no members, and so many records wait for it. `busy` is a consumer that will join again when it polls.
+    /// A group has no members and `records` unread records. `busy` is a consumer that will rejoin at its next poll.
     Unread { group: Rc<str>, records: i64, busy: Option<Rc<str>> },
-    /// A group's members are so many records behind.
+    /// A group's members have a total lag of `records`.
     Behind { group: Rc<str>, records: i64 },
     /// There are no topics.
     NoTopic,
@@ -101,7 +101,7 @@ pub enum Caption {
 }
 
 impl Caption {
-    /// How much an explanation matters: of several the heaviest is told first.
+    /// The caption's priority. Of several pending captions, the one with the highest priority is shown first.
     pub(super) fn weight(&self) -> u8 {
         match self {
             Caption::Lost { .. } => 5,
@@ -116,7 +116,7 @@ impl Caption {
         if let Caption::Record(journey) = self { Some(journey) } else { None }
     }
 
-    /// Whether `later` says the same with other numbers, so that it needs no reading time of its own.
+    /// Whether `later` is the same statement with updated numbers, so that it needs no reading time of its own.
     pub(super) fn goes_on_as(&self, later: &Caption) -> bool {
         match (self, later) {
             (Caption::Record(journey), Caption::Record(later)) => journey == later,
@@ -125,7 +125,7 @@ impl Caption {
         }
     }
 
-    /// What its "Why?" button asks.
+    /// The target of the caption's "Why?" button.
     pub fn question(&self) -> Option<Question> {
         Some(match self {
             Caption::Elected { partition, .. }
@@ -162,7 +162,8 @@ impl Caption {
         })
     }
 
-    /// The same as it is now; `None` if it is no longer true. Such a caption disappears at once, even if it was just shown.
+    /// Updates the caption to the current state. Returns `None` if it is no longer true; it then disappears at once, even if it was just
+    /// shown.
     pub(super) fn now(&self, world: &World, view: &ClusterView) -> Option<Caption> {
         let is_broker = |id: i32, test: fn(&BrokerView) -> bool| view.broker(id).is_some_and(test);
         let has_isr = |partition, isr: &[i32]| view.partition(partition).is_some_and(|p| sorted(&p.isr) == sorted(isr));
@@ -196,16 +197,16 @@ impl Caption {
             Caption::IsrShrank { partition, isr, .. }
             | Caption::IsrGrew { partition, isr, .. }
             | Caption::Refused { partition, isr, .. } => has_isr(partition, isr),
-            // These are told in the past tense.
+            // These are worded in the past tense, so they stay true.
             Caption::Truncated { .. } | Caption::Injected { .. } => true,
-            // What it counts or waits for may have changed.
+            // The caption's counts, or the reason for waiting, may have changed.
             _ => return of_state(world, view).into_iter().find(|later| self.goes_on_as(later)),
         };
         holds.then(|| self.clone())
     }
 }
 
-/// Records for a partition that were sent with acks=0 and are in no log.
+/// Counts the partition's records that were sent with acks=0 and are in no log.
 fn gone(world: &World, partition: &TopicPartition) -> usize {
     let sends = world.producers().flat_map(|(node, _)| world.ledger.sends(*node));
     sends.filter(|sent| sent.partition == *partition && world.is_gone(sent)).count()
@@ -217,18 +218,18 @@ fn sorted(ids: &[i32]) -> Vec<i32> {
     ids
 }
 
-/// Who keeps up is never so many records behind.
+/// The lag, in records, from which a group counts as behind. A group that keeps up stays below it.
 const BEHIND: i64 = 50;
 
-/// How many consumers are asked what they wait for.
+/// How many consumers are checked for being stuck.
 const CONSUMERS: usize = 20;
 
-/// Whether a fact changes the cluster, so that there may be something new to say. What happens to records is told by their journeys.
+/// Whether a fact changes the cluster and may therefore need a caption. Facts about records are covered by `journey` instead.
 pub(super) fn is_news(fact: &Fact) -> bool {
     !fact.is_internal() && !matches!(fact.kind(), Kind::Records | Kind::Detail)
 }
 
-/// What to say about one of the `news`.
+/// The caption for `entry`, which is one of the recent cluster changes in `news`.
 pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], entry: &Entry) -> Option<Caption> {
     match &entry.fact {
         Fact::Killed | Fact::PowerLost | Fact::DiskLost => unnoticed(world, view, view.broker(entry.node.0)?),
@@ -292,7 +293,7 @@ pub(super) fn of_fact(world: &World, view: &ClusterView, news: &[Rc<Entry>], ent
     }
 }
 
-/// What to say of a broker that is down, while its session has not expired.
+/// The caption for a broker that is down but whose session has not expired yet.
 fn unnoticed(world: &World, view: &ClusterView, broker: &BrokerView) -> Option<Caption> {
     if broker.state != BrokerState::Down || broker.fenced {
         return None;
@@ -303,12 +304,12 @@ fn unnoticed(world: &World, view: &ClusterView, broker: &BrokerView) -> Option<C
     Some(Caption::Unnoticed { broker: broker.id, left, leads: broker.leads.clone(), client })
 }
 
-/// The programs outside that have waited for acks and got none.
+/// The external clients that are waiting for overdue acks.
 fn without_acks(view: &ClusterView) -> impl Iterator<Item = &Rc<OutsideView>> {
     view.outside.iter().filter(|client| client.up && matches!(client.ack, AckView::Missing(_)))
 }
 
-/// What to say of a partition without a leader; `None` if it has one.
+/// The caption for a partition without a leader; `None` if it has a leader.
 fn offline(view: &ClusterView, column: &PartitionView) -> Option<Caption> {
     let is_barred = |id: &&i32| {
         let may_lead = [&column.isr, &column.elr, &column.last_known_elr].iter().any(|list| list.contains(id));
@@ -328,14 +329,14 @@ fn leads(view: &ClusterView, partition: &TopicPartition, broker: i32) -> bool {
     leader(view, partition) == Some(broker) && view.broker(broker).is_some_and(|b| b.state != BrokerState::Down)
 }
 
-/// What to say if nothing has just happened: a hop of any record, if `is_told` accepts it, or else the state of the cluster.
+/// The caption when nothing has just happened: a record in flight, if `is_allowed` accepts that caption, or else the state of the cluster.
 pub fn of_instant(world: &World, view: &ClusterView, is_told: &dyn Fn(&Caption) -> bool) -> Caption {
-    // Why a program outside has long had no ack says more than what TCP sends again at some time.
+    // The reason why an external client gets no acks matters more than an occasional TCP retransmission.
     let hop = journey::of_any(world).map(Caption::Record).filter(|hop| without_acks(view).next().is_none() && is_told(hop));
     hop.unwrap_or_else(|| of_state(world, view).swap_remove(0))
 }
 
-/// What there is to say while nothing happens, the most important first.
+/// The captions that describe the current state, most important first.
 fn of_state(world: &World, view: &ClusterView) -> Vec<Caption> {
     let mut found = Vec::new();
     let voters = &view.controllers;

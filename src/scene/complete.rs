@@ -1,20 +1,20 @@
-//! Completes the last word of a line, as Tab does: with what the parser expects there, and the names that exist.
+//! Tab completion: completes the last word of a line with the keywords that the parser expects there and the names in the cluster.
 
 use super::view::ClusterView;
 use crate::kafka::config::{Scope, keys};
 use crate::world::command::Command;
 use crate::world::grammar::{COMMANDS, Expected, occurrences};
 
-/// What Tab makes of a line.
+/// The result of pressing Tab.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Completion {
-    /// The line, as far as only one word fits.
+    /// The line, extended by the common prefix of all candidates.
     pub line: String,
-    /// The words that fit, if there are several.
+    /// The candidates, if there are several.
     pub choices: Vec<String>,
 }
 
-/// Completes a line. An empty one stays as it is, so that Tab leaves an empty field.
+/// Completes a line. An empty line is left unchanged, so that Tab moves the focus out of an empty field.
 pub fn complete(line: &str, cluster: &ClusterView) -> Completion {
     // A word, a value, or an item of a list.
     let begun = line.rsplit(|c: char| c.is_whitespace() || "=,".contains(c)).next().unwrap_or_default();
@@ -32,13 +32,13 @@ pub fn complete(line: &str, cluster: &ClusterView) -> Completion {
     Completion { line, choices }
 }
 
-/// What two words begin with.
+/// The common prefix of two words.
 fn common<'a>(one: &'a str, other: &str) -> &'a str {
     let differs = one.char_indices().zip(other.chars()).find(|((_, a), b)| a != b);
     &one[..differs.map_or(one.len().min(other.len()), |((at, _), _)| at)]
 }
 
-/// The words that fit after `before`.
+/// The words that may follow `before`.
 fn fitting(before: &str, cluster: &ClusterView) -> Vec<String> {
     if let Some(change) = before.strip_prefix("twin ") {
         return changing(change, cluster);
@@ -63,7 +63,7 @@ fn fitting(before: &str, cluster: &ClusterView) -> Vec<String> {
             COMMANDS.iter().map(|(command, _)| (*command).to_owned()).chain(["help", "twin"].map(str::to_owned)).collect()
         }
         Some(Expected::Occurrence) => occurrences().map(str::to_owned).collect(),
-        // A line that has only named what it waits for can say what that is about.
+        // Directly after the event's name, a topic or partition may follow.
         Some(Expected::Then(names)) => {
             let is_first = before.split_whitespace().count() == 2;
             let about = topics().chain(cluster.partitions().map(|partition| partition.partition.to_string())).filter(|_| is_first);
@@ -88,7 +88,7 @@ fn fitting(before: &str, cluster: &ClusterView) -> Vec<String> {
     }
 }
 
-/// What can be changed in a run: a setting of its clients, topics or brokers, or that a command was given.
+/// The candidates after `twin`: a client, topic or cluster setting, or `without` and a command to leave out.
 fn changing(before: &str, cluster: &ClusterView) -> Vec<String> {
     const OF_CLUSTER: [&str; 4] = ["profile", "truncate", "elr", "seed"];
     if let Some(command) = before.strip_prefix("without ") {
@@ -104,11 +104,11 @@ fn changing(before: &str, cluster: &ClusterView) -> Vec<String> {
     names.into_iter().chain(["without".to_owned()].into_iter().filter(|_| before.is_empty())).collect()
 }
 
-/// What the parser expects after `before`: what it says when something stands there that fits nowhere.
+/// What the parser expects after `before`, found by appending an invalid token and reading the error.
 fn expected(before: &str) -> Option<Expected> {
     let word = before.rsplit(char::is_whitespace).next().unwrap_or_default();
     match word.split_once('=') {
-        // It takes any name here, and leaves it to Kafka to refuse one.
+        // The parser accepts any name here and leaves validation to Kafka, so it reports no error.
         Some(("topics", _)) => return Some(Expected::Topic),
         Some(("group", _)) => return Some(Expected::Group),
         _ if before.trim() == "help" => return Some(Expected::Command),

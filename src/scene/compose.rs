@@ -1,4 +1,5 @@
-//! Composes the moving part of the picture into draw commands. It depends only on the flights and the instant; measured lines are cached.
+//! Turns the moving part of the scene into draw commands. The result depends only on the messages in flight and the instant; routes are
+//! cached.
 
 mod route;
 
@@ -16,9 +17,9 @@ use std::rc::Rc;
 
 /// Up to this many messages are drawn in full.
 pub const FULL_UP_TO: usize = 300;
-/// Up to this many are drawn as small rectangles; with more, each link becomes a band.
+/// Up to this many messages are drawn as small rectangles; with more, each link becomes a band.
 pub const RECTS_UP_TO: usize = 10_000;
-/// The most labels shown at once.
+/// The maximum number of labels shown at once.
 pub const LABELS: usize = 3;
 
 /// The kinds of messages in the legend.
@@ -77,7 +78,7 @@ pub enum Draw {
     Dotted { from: Point, to: Point, ink: Ink },
     /// A line with an arrowhead at its end.
     Arrow { points: Vec<Point>, ink: Ink, alpha: f64 },
-    /// The fading ring of a fact.
+    /// A fading ring that marks where a fact happened.
     Pulse { x: f64, y: f64, radius: f64, ink: Ink, alpha: f64 },
     /// A crowded link, and how many messages are on it.
     Band { points: Vec<Point>, width: f64, ink: Ink, count: usize },
@@ -96,9 +97,9 @@ pub struct Label {
 /// The clickable area of a message.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Spot {
-    /// Its id.
+    /// The message's id.
     pub flight: u64,
-    /// Its middle.
+    /// The centre of the area.
     pub at: Point,
     pub radius: f64,
 }
@@ -111,7 +112,7 @@ pub struct DisplayList {
     /// From back to front.
     pub draws: Vec<Draw>,
     pub labels: Vec<Label>,
-    /// One for each place a message is drawn at.
+    /// One hit area for each place at which a message is drawn.
     pub spots: Vec<Spot>,
 }
 
@@ -135,7 +136,7 @@ impl DisplayList {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeIndex {
     ends: SortedMap<NodeId, End>,
-    /// Where programs outside write from. One that also reads has its other card in `ends`.
+    /// The producer cards of external clients. If such a client also consumes, its consumer card is in `ends`.
     writers: SortedMap<NodeId, End>,
     columns: SortedMap<TopicPartition, usize>,
 }
@@ -170,7 +171,7 @@ impl NodeIndex {
         self.ends.get(&node).copied()
     }
 
-    /// Where a client's records come from.
+    /// The card from which a client's produce requests start.
     pub fn writer(&self, node: NodeId) -> Option<End> {
         self.writers.get(&node).copied().or_else(|| self.end(node))
     }
@@ -187,7 +188,7 @@ impl NodeIndex {
     }
 }
 
-/// Everything a picture depends on.
+/// The input for composing one frame.
 #[derive(Clone, Copy)]
 pub struct Picture<'a> {
     pub view: &'a ClusterView,
@@ -195,20 +196,20 @@ pub struct Picture<'a> {
     pub node_index: &'a NodeIndex,
     pub flights: &'a [FlightView],
     pub pulses: &'a [Pulse],
-    /// The arrows of moved leaderships, with their opacity.
+    /// Arrows that show leadership changes, with their opacity.
     pub moved: &'a [(Path, f64)],
     pub at: Micros,
     /// The selected message; drawn even if its kind is hidden.
     pub selected: Option<u64>,
     /// Kinds that are switched off in the legend.
     pub hidden: &'a [Kind],
-    /// Draw messages at the middle of their way (reduced motion).
+    /// Draw messages at the midpoint of their route (reduced motion).
     pub still: bool,
-    /// While time stands still, the fate of each message is shown ahead.
+    /// Whether playback is paused. Messages that are late or will be discarded are then marked.
     pub paused: bool,
 }
 
-/// Composes pictures and caches the routes of the present layout.
+/// Composes frames and caches the routes of the current layout.
 #[derive(Debug, Default)]
 pub struct Composer {
     routes: SortedMap<(End, End, Way, i32), Rc<Route>>,
@@ -233,7 +234,7 @@ impl Composer {
         let shown = |f: &&FlightView| !picture.hidden.contains(&Kind::of(&f.payload)) || picture.selected == Some(f.id);
         let count = picture.flights.iter().filter(shown).count();
         if count <= FULL_UP_TO {
-            // Records come last, so that they lie on top.
+            // Draw notable messages last, so that they are on top.
             for interesting in [false, true] {
                 for flight in picture.flights.iter().filter(shown).filter(|f| f.is_interesting() == interesting) {
                     self.full(picture, flight, interesting, &mut list);
@@ -286,7 +287,7 @@ impl Composer {
         }
     }
 
-    /// Shows what will become of a message: a cross if nobody will read it, a clock if it is late or held.
+    /// Marks a message with a cross if the receiver will discard it, or with a clock if it is late or held.
     fn fate(&mut self, picture: &Picture, flight: &FlightView, load: Option<&RecordSpan>, list: &mut DisplayList) {
         if flight.unread && !flight.held {
             let end = self.route(picture, flight, load).path.end();
@@ -375,7 +376,7 @@ impl Composer {
         }
     }
 
-    /// Records on their way from a leader to a follower, each above the slot it will fill.
+    /// Draws records in flight from a leader to a follower, each above the slot it will fill.
     fn lane_capsule(&mut self, picture: &Picture, flight: &FlightView, load: &RecordSpan, at: Point, list: &mut DisplayList) {
         let layout = picture.layout;
         let route = self.route(picture, flight, Some(load));
@@ -385,7 +386,7 @@ impl Composer {
         let slot = layout.slot;
         let first = load.offset.unwrap_or(0);
         let base = base(picture, flight, load);
-        // What a cut link has held for long is older than all that the lane shows.
+        // Records that a cut link has held for a long time may be older than every offset that the lane shows.
         let shown = first.max(base).min(first + load.records - 1);
         let room = (base + layout.slots as i64 - shown).clamp(1, layout.slots as i64);
         let records = (first + load.records - shown).clamp(1, room);
@@ -489,13 +490,14 @@ impl Composer {
     }
 }
 
-/// The offset in the first slot of the replica that a record comes to, or that it comes from on its way to a client.
+/// The offset in the first slot of the receiving replica, or of the sending replica if the receiver is a client.
 fn base(picture: &Picture, flight: &FlightView, load: &RecordSpan) -> i64 {
     let Some(column) = picture.view.partition(&load.partition) else { return 0 };
     column.log_on(flight.to.0).map_or_else(|| column.base_on(flight.from.0), |log| log.base)
 }
 
-/// Names a record on its way between two rows, beside its capsule, which ends at `sides`. Over a row it would hide what stands there.
+/// The label for a record between two broker rows, placed beside its capsule, whose left and right edges are `sides`. `None` over a row,
+/// where the label would hide content.
 fn label(layout: &Layout, column: Option<usize>, load: &RecordSpan, sides: (f64, f64), y: f64) -> Option<Label> {
     const SIZE: f64 = 11.0;
     const HALF: f64 = 10.0;
@@ -515,12 +517,12 @@ fn colours(load: &RecordSpan) -> (Ink, Ink, Ink) {
     if load.committed { (Ink::Leader, Ink::Leader, Ink::OnLeader) } else { (Ink::Record, Ink::RecordEdge, Ink::OnRecord) }
 }
 
-/// The dot over records that were sent by hand.
+/// Draws the dot that marks records sent manually by the user.
 fn yours(at: Point, list: &mut DisplayList) {
     list.frame(Rect { x: at.x - 1.7, y: at.y - 1.7, w: 3.4, h: 3.4 }, 1.7, Ink::Ink, Ink::Ink, 0.0, 1.0);
 }
 
-/// Records on their way to a consumer.
+/// Draws records in flight to a consumer.
 fn client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
     if load.has_yours {
         yours(Point::new(at.x, at.y - 14.0), list);
@@ -533,13 +535,13 @@ fn client_capsule(load: &RecordSpan, at: Point, list: &mut DisplayList) {
     for i in 0..shown {
         let x = at.x - wide / 2.0 + i as f64 * 16.0;
         list.draws.push(Draw::Rect { x: x - 7.0, y: at.y - 6.5, w: 14.0, h: 13.0, ink: fill, alpha: 1.0 });
-        // The last one carries the last offset of the batch.
+        // The last cell shows the last offset of the batch.
         let number = load.offset.unwrap_or(0) + if i == shown - 1 { load.records - 1 } else { i };
         list.draws.push(Draw::Digits { x, y: at.y, number, ink });
     }
 }
 
-/// A message without records.
+/// Draws the symbol for a message without visible records.
 fn sign(flight: &FlightView, node_index: &NodeIndex, at: Point, heading: Point, alpha: f64, list: &mut DisplayList) {
     let (x, y) = (at.x, at.y);
     let between_brokers = matches!((node_index.end(flight.from), node_index.end(flight.to)), (Some(End::Broker(_)), Some(End::Broker(_))));

@@ -47,7 +47,7 @@ pub struct ControlView {
     pub session_timeout: Micros,
 }
 
-/// Heartbeats come every two seconds, so a broker that has been silent for longer than this is late.
+/// Heartbeats are sent every two seconds, so a heartbeat counts as late after this time.
 const LATE: Micros = 2_600_000;
 
 pub fn control(world: &World, view: &ClusterView) -> ControlView {
@@ -87,7 +87,7 @@ pub fn control(world: &World, view: &ClusterView) -> ControlView {
     control
 }
 
-/// Time since a broker with a session was last heard from.
+/// The time since a broker's last heartbeat; `None` if it has no session.
 pub(super) fn silence(world: &World, broker: i32, fenced: bool) -> Option<Micros> {
     if let Some(zookeeper) = &world.zookeeper {
         let session = zookeeper.sessions.iter().rev().find(|session| session.client.0 == broker)?;
@@ -97,8 +97,8 @@ pub(super) fn silence(world: &World, broker: i32, fenced: bool) -> Option<Micros
     Some(world.now - contact.last_at)
 }
 
-/// The broker that will be fenced next unless it sends a heartbeat, and between which instants.
-/// Only in KRaft: ZooKeeper clients ping often enough never to be late.
+/// The broker that will be fenced next unless it sends a heartbeat, with the earliest and latest instant of the fencing. KRaft only:
+/// ZooKeeper clients ping often enough never to be late.
 pub fn fenced_next(world: &World, view: &ClusterView) -> Option<(i32, Micros, Micros)> {
     let timeout = world.active_controller()?.settings.session_timeout;
     let late = |b: &BrokerView| silence(world, b.id, b.fenced).filter(|passed| *passed > LATE).map(|passed| (b.id, passed));

@@ -1,4 +1,4 @@
-//! Remembers how far a reader has read a run's facts, and notices when another run took its place.
+//! A cursor over a run's facts that detects when the run was rewound or replaced.
 
 use crate::lab::facts::Facts;
 use crate::world::trace::Entry;
@@ -18,7 +18,7 @@ impl Cursor {
         self.next(facts).is_none()
     }
 
-    /// The facts after it, with their numbers. It moves to their end.
+    /// Returns the unread facts with their numbers, and advances the cursor past them.
     pub fn read<'a>(&mut self, facts: Facts<'a>) -> impl Iterator<Item = (u64, &'a Rc<Entry>)> + use<'a> {
         let unread = facts.since(self.next);
         *self = Cursor::after(facts);

@@ -1,5 +1,5 @@
-//! What differs between two runs at one instant, as far as their racks show it. Times alone are no difference: what was sent a moment ago may
-//! still be on its way in the other run, so it isn't compared yet.
+//! Finds the visible differences between two runs at one instant. Timing alone is not a difference: a record that was just sent may still
+//! be in flight in the other run, so it isn't compared yet.
 
 use super::read::outcome;
 use super::view::{CellMark, CellView, ClusterView, OutcomeView, PartitionView, ReplicaView, Role};
@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-/// Records are compared when they are so old.
+/// Records are compared only once they are this old.
 const MOMENT: Micros = 100 * MILLISECOND;
-/// A record that stands at another offset is looked for among so many at the end of a log.
+/// How many records at the end of a log are searched for a record that has a different offset there.
 const SEARCHED: i64 = 500;
 
-/// How a record differs.
+/// How a record differs from the other run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Differs {
     /// The other run doesn't have it.
@@ -25,32 +25,32 @@ pub enum Differs {
     Elsewhere,
 }
 
-/// What differs of a replica.
+/// How a replica differs from the same replica in the other run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReplicaDifference {
-    /// Its role, or whether it is in sync.
+    /// Whether its role or its in-sync status differs.
     pub role: bool,
-    /// A leader's high watermark.
+    /// Whether it is the leader and its high watermark differs.
     pub high_watermark: bool,
-    /// Records by their offsets.
+    /// The records that differ, by offset.
     pub records: SortedMap<i64, Differs>,
 }
 
-/// What one run has, and the other hasn't or has otherwise.
+/// The parts of one run that are missing or different in the other run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Difference {
-    /// Brokers that do something else.
+    /// Brokers that are in a different state.
     pub brokers: BTreeSet<i32>,
-    /// Partitions with another leader or ISR.
+    /// Partitions with a different leader or ISR.
     pub partitions: BTreeSet<TopicPartition>,
     pub replicas: SortedMap<(i32, TopicPartition), Rc<ReplicaDifference>>,
-    /// Records of which something else became.
+    /// Sent records with a different outcome.
     pub sends: BTreeSet<RecordId>,
-    /// Where consumers read on elsewhere.
+    /// Consumer positions that differ.
     pub positions: BTreeSet<(NodeId, TopicPartition)>,
 }
 
-/// A world with its picture.
+/// A world together with its view.
 #[derive(Clone, Copy)]
 pub struct Pictured<'a> {
     pub world: &'a World,
@@ -58,7 +58,7 @@ pub struct Pictured<'a> {
 }
 
 impl Difference {
-    /// What `here` has of its own.
+    /// Finds the parts of `here` that differ from `there`.
     pub fn new(here: Pictured, there: Pictured) -> Difference {
         let brokers = here.view.brokers.iter().filter(|broker| there.view.broker(broker.id).map(|other| other.state) != Some(broker.state));
         let mut found = Difference { brokers: brokers.map(|broker| broker.id).collect(), ..Difference::default() };
@@ -91,7 +91,7 @@ impl Difference {
 }
 
 impl Pictured<'_> {
-    /// From which offset on a partition's records are too young to be compared.
+    /// The first offset of a partition whose record is too recent to be compared.
     fn settled(&self, partition: &PartitionView) -> i64 {
         let since = (self.world.now - MOMENT) / MILLISECOND;
         let young = partition.logs.iter().filter_map(|replica| {
@@ -101,7 +101,7 @@ impl Pictured<'_> {
         young.min().unwrap_or(i64::MAX)
     }
 
-    /// What is otherwise here than on a replica of the other run.
+    /// Compares `replica`, from the other run, with this run's partition `own`.
     fn compare(&self, replica: &ReplicaView, own: Option<&PartitionView>, settled: i64) -> ReplicaDifference {
         let stands = |replica: &ReplicaView| (replica.role, replica.standing);
         let role = own.and_then(|own| own.log_on(replica.broker)).is_none_or(|other| stands(other) != stands(replica));
@@ -116,7 +116,7 @@ impl Pictured<'_> {
         }
     }
 
-    /// How a record of the other run's replica differs from what this one has; `None` if it is here as well.
+    /// How a record in the other run's replica differs from this run; `None` if the same replica has it here too.
     fn differs(&self, replica: &ReplicaView, cell: &CellView) -> Option<Differs> {
         let log = |broker: i32| self.world.brokers.get(&broker)?.log(&replica.partition);
         if log(replica.broker).is_some_and(|log| has(log, cell)) {
@@ -126,7 +126,7 @@ impl Pictured<'_> {
         Some(if is_here { Differs::Elsewhere } else { Differs::OnlyHere })
     }
 
-    /// Whether something else became of a record here.
+    /// Whether a record's outcome in this run differs from `other`.
     fn says_otherwise(&self, record: RecordId, other: &OutcomeView) -> bool {
         let own = self.world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);
         own.is_some_and(|sent| discriminant(&outcome(self.world, sent)) != discriminant(other))
@@ -143,19 +143,19 @@ fn has(log: &Log, cell: &CellView) -> bool {
     })
 }
 
-/// Producers number their records. But where several commands let one send at the same time, the numbers depend on how fast its acks come: so
-/// records are the same as well if they say the same.
+/// Compares records by key, value and producer. Record numbers are not enough: when several commands make a producer send at the same time,
+/// the numbering depends on how fast its acks arrive.
 fn says_the_same(record: &Record, cell: &CellView) -> bool {
     let producer = |id: Option<RecordId>| id.map(|id| id.producer);
     (&record.key, &record.value) == (&cell.key, &cell.value) && producer(record.id) == producer(cell.record)
 }
 
-/// Whether a log has a record, as far as its last records tell.
+/// Whether a log may contain the record. Only the last `MAX_SEARCHED_RECORDS` records are searched.
 fn may_have(log: &Log, cell: &CellView) -> bool {
     let Some(id) = cell.record else { return true };
     let from = (log.end_offset() - SEARCHED).max(log.start_offset());
     let records = || log.batches(from, log.end_offset()).flat_map(|batch| batch.iter().map(|(_, record)| record));
-    // Many records have no value to tell them by.
+    // Many records have no value, so their content doesn't identify them.
     let is_it = |record: &Record| record.id == cell.record || (cell.value.is_some() && says_the_same(record, cell));
     let is_earlier = |record: &Record| record.id.is_some_and(|other| other.producer == id.producer && other.number < id.number);
     records().any(is_it) || (from > log.start_offset() && !records().any(is_earlier))

@@ -1,4 +1,4 @@
-//! Sets the playback speed: every hop worth watching takes half a second on screen, and nobody waits long for the next one.
+//! Sets the playback speed: each notable message takes half a second on screen, and idle periods are fast-forwarded.
 
 use super::flight::{FlightView, Payload, read};
 use super::scaled;
@@ -11,25 +11,25 @@ use crate::sim::{Micros, NodeId, SECOND};
 use crate::world::World;
 use crate::world::trace::Entry;
 
-/// Why time runs at its present speed.
+/// The reason for the current playback speed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reason {
-    /// A record is on its way to its leader or a follower, or a follower tells how much it has copied.
+    /// A record is in flight to its leader or a follower, or a follower's fetch reports its progress.
     Record,
-    /// A produce response is on its way.
+    /// A produce response is in flight.
     Acknowledgement,
-    /// Records are on their way to a consumer.
+    /// Records are in flight to a consumer.
     Reading,
-    /// New metadata is on its way, or an ISR has changed.
+    /// New metadata is in flight, or an ISR has changed.
     Decision,
     Election,
     Truncation,
     /// Some other notable fact.
     JustHappened,
     Rebalance,
-    /// The caption explains something, and isn't read yet.
+    /// The user is still reading the caption.
     Explained,
-    /// Nothing notable is on its way.
+    /// Nothing notable is in flight.
     #[default]
     Quiet,
     /// A fault has had no consequence yet.
@@ -38,10 +38,11 @@ pub enum Reason {
     NobodyRuns,
     /// The user chose the speed.
     Fixed,
-    /// Real applications keep their own time.
+    /// The run follows a live server, whose clients run in real time.
     Live,
 }
 
+/// The playback speed and the reason for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pace {
     /// Cluster time per real time, in millionths.
@@ -55,32 +56,32 @@ impl Default for Pace {
     }
 }
 
-/// The lowest rate when nothing notable is on its way.
+/// The lowest rate when nothing notable is in flight.
 const SILENCE: Rate = 10 * REAL_TIME;
-/// How long a silence may last, in real microseconds. The rate needs a part of this to rise.
+/// How long an idle period may last, in real microseconds. This includes the time to ramp up the rate.
 const LONGEST_SILENCE: Micros = 1_400_000;
-/// After a fault, messages get their usual time for this long, in real microseconds.
+/// After a fault, playback keeps its normal pacing for this long, in real microseconds.
 const FAULT_WATCHED: Micros = 4 * SECOND;
-/// So long after a fault, in real microseconds, its first consequence is there.
+/// A fault's first consequence is reached at most this long after the fault, in real microseconds.
 const FAULT_PENDING: Micros = 7 * SECOND;
-/// The shortest real time that is planned for what is overdue.
+/// The minimum real time allowed for reaching an event, even if the event is overdue.
 const SHORTEST: Micros = 50_000;
-/// Steps of looking ahead in a frame, so that the page stays quick.
+/// The step limit for looking ahead in one frame, which keeps the page responsive.
 const STEPS_AHEAD: usize = 2_000;
-/// The rate while the viewer takes in what just happened.
+/// The rate while playback dwells on a notable fact, so that the user can see it.
 const LOOKING: Rate = REAL_TIME / 100;
-/// How long that takes, in real microseconds.
+/// How long playback dwells on a notable fact, in real microseconds.
 const LOOK: Micros = 450_000;
-/// The same for changes to the cluster.
+/// How long playback dwells on an election, a truncation or data loss, in real microseconds.
 const LONG_LOOK: Micros = 1_100_000;
-/// The lowest rate while a caption is read. If the caption needs more time than that gives, [`Player::limit`] stops the clock.
+/// The lowest rate while a caption is being read. If the caption needs still more time, [`Player::limit`] stops the clock.
 const SLOWEST_READING: Rate = SLOWEST / 4;
 /// The rate takes this many real microseconds to double.
 const DOUBLING: Micros = 70_000;
-/// Rate changes in one frame; after that, the rest of the frame runs at the present rate.
+/// After this many rate changes in one frame, the rest of the frame runs at the current rate.
 const LOOKS: usize = 256;
 
-/// Remembers its present rate, so that it changes smoothly, and which recent fact the viewer is still taking in.
+/// Chooses the playback speed. Keeps the current rate, so that it changes smoothly, and the recent fact on which playback is dwelling.
 #[derive(Clone, Debug)]
 pub struct Director {
     rate: Rate,
@@ -88,9 +89,9 @@ pub struct Director {
     looking: Micros,
     looking_at: Reason,
     seen: usize,
-    /// The caption's remaining reading time, in real microseconds. Time runs no faster than it takes to reach [`Player::limit`] just then.
+    /// The caption's remaining reading time, in real microseconds. The rate is capped so that [`Player::limit`] is not reached before then.
     pub unread: Micros,
-    /// How long the present silence has lasted, in real microseconds.
+    /// How long the current idle period has lasted, in real microseconds.
     silence: Micros,
     /// Real microseconds since a fault that has had no consequence yet.
     fault: Option<Micros>,
@@ -115,7 +116,7 @@ impl Default for Director {
     }
 }
 
-/// How fast time should run, why, and until when that holds if no other event comes first.
+/// The desired rate, its reason, and the instant until which it applies unless another event comes first.
 struct Target {
     rate: Rate,
     reason: Reason,
@@ -127,24 +128,24 @@ impl Director {
         Pace { rate: self.rate, reason: self.reason }
     }
 
-    /// Forgets the recent facts, because the playhead was moved.
+    /// Forgets the recent facts. Call this after the playhead was moved.
     pub fn moved(&mut self) {
         self.looking = 0;
         self.seen = usize::MAX;
         self.silence = 0;
     }
 
-    /// Looks for what comes next, a bounded number of steps at a time; true if that told anything new.
+    /// Simulates a bounded number of steps ahead to find the next notable event. Returns true if the lookahead found out anything new.
     pub fn look_ahead(&mut self, lab: &Lab) -> bool {
         self.notice(lab);
         if self.fault.is_some() && !self.next_consequence.look(lab, STEPS_AHEAD) && self.next_consequence.found().is_none() {
-            // It has none: a slow link, for example, may only be slow.
+            // The fault has no consequence: a slow link, for example, may only add latency.
             self.fault = None;
         }
         self.next_event.look(lab, STEPS_AHEAD)
     }
 
-    /// The next event that a person would notice, as soon as it is known.
+    /// The time of the next notable event, once the lookahead has found it.
     pub fn next_event(&self) -> Option<Micros> {
         self.next_event.found()
     }
@@ -214,10 +215,10 @@ impl Director {
         self.seen = happened;
     }
 
-    /// The slowest rate that anything in flight or just happened calls for, unless somebody would wait too long.
+    /// The slowest rate that any message in flight or recent fact calls for, raised if the user would otherwise wait too long.
     fn target(&self, player: &Player) -> Target {
         let (world, now) = (player.lab.world(), player.lab.now());
-        // The rate at which an instant is reached in what is left of so much real time.
+        // The rate that reaches the instant `at` in `left` microseconds of real time.
         let in_time = |at: Micros, left: Micros| (scaled(at - now, REAL_TIME as i64, left.max(SHORTEST)) as Rate).max(SILENCE);
         let ahead = |next: &Lookahead| next.found().filter(|at| *at > now);
         if let Some((since, at)) = self.fault.filter(|since| *since > FAULT_WATCHED).zip(ahead(&self.next_consequence)) {
@@ -227,7 +228,7 @@ impl Director {
         for flight in world.network.flights().filter(|flight| !flight.held) {
             let hop = (flight.arrives_at - flight.sent_at).max(1) as u64;
             let rate = (hop * REAL_TIME / HOP as u64).clamp(SLOWEST, FASTEST);
-            // Reading a flight is costly, so only those that could lower the rate are read.
+            // Building a `FlightView` is costly, so do it only for messages that could lower the rate.
             if rate < best.0
                 && let Some(flight) = read(world, flight).filter(FlightView::is_interesting)
             {
@@ -235,7 +236,7 @@ impl Director {
             }
         }
         let (rate, reason) = best;
-        // Only clients' timers are left, and they would take minutes of the cluster's time.
+        // Only client timers are left, and they would take minutes of simulated time.
         if reason == Reason::Quiet && !world.brokers.keys().any(|id| world.is_up(NodeId(*id))) && !world.brokers.is_empty() {
             return Target { rate: REAL_TIME, reason: Reason::NobodyRuns, until: None };
         }
@@ -246,14 +247,14 @@ impl Director {
     }
 }
 
-/// Whether a step ends a silence: it stated something to take in, or sent a message worth watching.
+/// Whether a step ends an idle period, by emitting a notable fact or sending a notable message.
 fn is_event(world: &World, facts: &[Entry]) -> bool {
     let mut new = world.network.flights().filter(|flight| flight.sent_at == world.now && !flight.held);
     facts.iter().any(|entry| look_at(&entry.fact).is_some())
         || new.any(|flight| read(world, flight).is_some_and(|flight| flight.is_interesting()))
 }
 
-/// What the viewer takes in of a fact, and for how long.
+/// Why and for how long playback dwells on a fact; `None` if the fact is not notable.
 fn look_at(fact: &Fact) -> Option<(Reason, Micros)> {
     Some(match fact {
         Fact::RecordAcknowledged { .. } | Fact::RecordFailed { .. } => (Reason::Acknowledgement, LOOK),
@@ -276,11 +277,11 @@ fn is_fault(fact: &Fact) -> bool {
     fact.kind() == Kind::Fault
 }
 
-/// Whether a fault can have led to it. What happens to records all the time doesn't count.
+/// Whether a fact may be the consequence of a fault. Routine facts about records don't count.
 fn is_consequence(fact: &Fact) -> bool {
     match fact {
         Fact::RebalanceStarted { .. } | Fact::RecordFailed { .. } => true,
-        // The end of a fault, and what only leads to the next controller.
+        // Recovery from a fault, and the intermediate steps of a controller election.
         Fact::BrokerUnfenced { .. }
         | Fact::QuorumElectionStarted { .. }
         | Fact::ControllerRenounced { .. }

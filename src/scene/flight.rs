@@ -1,4 +1,4 @@
-//! Reads the messages in flight from the network, as far as they are drawn.
+//! Reads the messages in flight from the network, with only the details needed to draw them.
 
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::protocol::group::{GroupRequest, GroupResponse};
@@ -18,7 +18,7 @@ pub struct RecordSpan {
     pub records: i64,
     /// Whether the sender knows that they are committed.
     pub committed: bool,
-    /// Whether one of them was sent by hand.
+    /// Whether the user sent any of the records manually.
     pub has_yours: bool,
 }
 
@@ -29,9 +29,9 @@ pub enum Payload {
     Produce(Vec<RecordSpan>),
     /// `error` if at least one partition was refused.
     ProduceResponse { error: bool },
-    /// Fetch, ListOffsets or OffsetForLeaderEpoch. `advances` if it tells the leader that the follower has copied more.
+    /// Fetch, ListOffsets or OffsetForLeaderEpoch. `advances` if a follower's fetch offset is above the leader's high watermark.
     Fetch { advances: bool },
-    /// Has no loads when no partition has records.
+    /// The list is empty when no partition has records.
     FetchResponse(Vec<RecordSpan>),
     /// Metadata, AlterPartition, registration and admin requests; `decides` if the message carries a change.
     Control { decides: bool },
@@ -50,7 +50,7 @@ pub struct FlightView {
     pub sent_at: Micros,
     /// When it arrives, unless it is held.
     pub arrives_at: Micros,
-    /// Whether it doesn't get through: the link is cut, or the receiver's machine has no power.
+    /// Whether it is held back because the link is cut or the receiver's machine has no power.
     pub held: bool,
     /// Whether it will be discarded, because the receiver has closed the connection.
     pub unread: bool,
@@ -60,13 +60,13 @@ pub struct FlightView {
 }
 
 impl FlightView {
-    /// The share of its way it has covered at an instant, in millionths.
+    /// The fraction of its route that the message has covered at `at`, in millionths.
     pub fn progress(&self, at: Micros) -> i64 {
         let span = (self.arrives_at - self.sent_at).max(1);
         ((at - self.sent_at).clamp(0, span)) * 1_000_000 / span
     }
 
-    /// Whether it is worth slowing down for: records, acknowledgements, decisions and rebalances are.
+    /// Whether playback slows down for this message. True for records, acknowledgements, metadata changes and rebalances.
     pub fn is_interesting(&self) -> bool {
         match &self.payload {
             Payload::Produce(loads) => loads.iter().any(|l| !is_internal(&l.partition.topic)),
@@ -150,7 +150,7 @@ fn asked(world: &World, to: NodeId, request: &Request) -> Payload {
     }
 }
 
-/// Whether a batch has a record from this offset on that was sent by hand.
+/// Whether a batch has a manually sent record at or after offset `from`.
 fn has_yours(world: &World, batch: &RecordBatch, from: i64) -> bool {
     batch.iter().any(|(offset, record)| offset >= from && record.id.is_some_and(|id| world.is_by_hand(id)))
 }
@@ -206,7 +206,7 @@ fn tells_decision(request: &ControlRequest) -> bool {
 fn rebalances(request: &GroupRequest) -> bool {
     match request {
         GroupRequest::JoinGroup(_) | GroupRequest::SyncGroup { .. } | GroupRequest::LeaveGroup { .. } => true,
-        // It joins, leaves, wants other topics, or tells what it has taken on.
+        // The member joins, leaves, changes its subscription, or reports the partitions it owns.
         GroupRequest::ConsumerGroupHeartbeat(heartbeat) => heartbeat.epoch <= 0 || heartbeat.topics.is_some() || heartbeat.owned.is_some(),
         _ => false,
     }

@@ -1,5 +1,5 @@
-//! Reads how far a record has come on its way from its producer to its ack. It looks only at the world, so a copy of the world tells how long a
-//! step will last.
+//! Determines how far a record has travelled from its producer towards its ack. It reads only the world, so running a copy of the world
+//! shows how long a step will last.
 
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::protocol::{Request, Response};
@@ -26,25 +26,27 @@ pub enum Records {
     At(i64),
 }
 
-/// Records, and the step of their way that the picture shows.
+/// One or more records, and the step of their journey that the scene shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Journey {
     pub records: Records,
     pub partition: TopicPartition,
-    /// The producer, or the consumer in [`Step::Reading`]. Empty for other records than the followed one while brokers copy them.
+    /// The producer, or the consumer in [`JourneyStep::Reading`]. Empty while brokers replicate a record other than the followed one.
     pub client: Rc<str>,
     pub step: Step,
 }
 
+/// How far a record has travelled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// A produce request is in flight. `leads` is false if the producer doesn't know yet that this broker no longer leads.
+    /// A produce request is in flight. `leads` is false if the broker is no longer the leader and the producer doesn't know yet.
     Sending {
         to: i32,
         leads: bool,
         retried: bool,
     },
-    /// A fetch response is in flight. `only` names the follower if no other one has the record or is getting it. `waits` if the ack depends on it.
+    /// A fetch response is in flight to a follower. `only` names the follower if no other follower has or is receiving the record. `waits`
+    /// if the ack depends on replication.
     Copying {
         leader: i32,
         only: Option<i32>,
@@ -63,7 +65,7 @@ pub enum Step {
     Reading {
         broker: i32,
     },
-    /// Nothing carries the record at this instant, and nothing blocks it. `retried` after a failed attempt.
+    /// No message carries the record at this instant, and nothing blocks it. `retried` if an earlier attempt failed.
     Pending {
         retried: bool,
     },
@@ -72,7 +74,7 @@ pub enum Step {
         position: Option<OffsetAndEpoch>,
         retried: bool,
     },
-    /// It was sent with acks=0.
+    /// The record was sent with acks=0, so no ack is expected.
     Unasked,
     Failed(Exception),
 }
@@ -119,7 +121,7 @@ impl Step {
 }
 
 impl Journey {
-    /// The same records' journey as it is in a later world.
+    /// The journey of the same records in a later world.
     pub fn now(&self, world: &World) -> Option<Journey> {
         if let Records::Followed(followed) = &self.records { of_followed(world, followed) } else { of_any(world) }
     }
@@ -143,7 +145,7 @@ pub fn of_followed(world: &World, followed: &Followed) -> Option<Journey> {
         Answer::Unasked => flying.filter(|step| matches!(step, Step::Sending { .. })).unwrap_or(Step::Unasked),
         Answer::Sent { .. } | Answer::Appended(_) => match (flying, obstacle(world, sent, needs_all)) {
             (Some(step @ Step::Answering { error: ErrorCode::None, .. }), _) => step,
-            // Retries fail again and again for the same reason, which says more than each of them.
+            // Every retry fails for the same reason, so report the reason instead of each retry.
             (Some(_), Some(obstacle @ Obstacle::MinIsr { .. })) if retried => Step::Blocked(obstacle),
             (Some(step), _) => step,
             (None, Some(obstacle)) => Step::Blocked(obstacle),
@@ -186,7 +188,7 @@ fn has(world: &World, broker: i32, partition: &TopicPartition, offset: i64) -> b
     world.brokers.get(&broker).and_then(|broker| broker.log(partition)).is_some_and(|log| log.end_offset() > offset)
 }
 
-/// The most notable message in flight that concerns a record, or any record.
+/// The most notable message in flight that concerns `sent`, or any record if `sent` is `None`.
 fn in_flight(world: &World, sent: Option<&Sent>) -> Option<Journey> {
     let is_wanted = |partition: &TopicPartition| sent.map_or(!is_internal(&partition.topic), |sent| sent.partition == *partition);
     let carries = |batch: &RecordBatch| sent.is_none_or(|sent| batch.records.simulated().iter().any(|(_, r)| r.id == Some(sent.record)));

@@ -1,6 +1,7 @@
-//! Where everything is: a function of the stage's size and of how many things there are, shared by HTML, SVG and canvas.
+//! Computes the position of everything on the scene from the stage's size and the number of nodes and partitions. HTML, SVG and canvas
+//! share the result.
 //!
-//! The numbers are in the design's units: a box of 1116 × 556 (wide), 768 wide (middle) or 360 wide (narrow), scaled to the stage.
+//! Coordinates are in scene units: a design box of 1116 × 556 (wide), 768 wide (middle) or 360 wide (narrow), scaled to the stage.
 
 mod anatomy;
 mod arrange;
@@ -54,7 +55,7 @@ impl Rect {
     }
 }
 
-/// How the clients are arranged around the rack.
+/// How the clients are arranged around the rack, which is the block of broker rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fold {
     /// Producers on the left, consumers on the right.
@@ -62,16 +63,16 @@ pub enum Fold {
     Wide,
     /// Portrait: producers above, consumers below.
     Middle,
-    /// A phone: the broker's face becomes a headline above its replicas.
+    /// A phone: the broker's name and status move to a header above its replicas.
     Narrow,
-    /// One of two racks side by side: a line for each client, and nothing to press but what can be selected.
+    /// One of two runs side by side: one line per client, and no buttons, only selection.
     Half,
-    /// One of two racks, one above the other: a single partition, and a line for each broker.
+    /// One of two stacked runs: a single partition, and one line per broker.
     Strip,
 }
 
 impl Fold {
-    /// The fold for a window of this width in CSS pixels.
+    /// The layout mode for a window of this width in CSS pixels.
     pub fn of_window(width: f64) -> Fold {
         if width < 560.0 {
             Fold::Narrow
@@ -83,7 +84,7 @@ impl Fold {
     }
 }
 
-/// How much of a replica is drawn.
+/// The level of detail at which replicas are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Zoom {
     /// Cells with their offsets.
@@ -96,7 +97,7 @@ pub enum Zoom {
     Pixels,
 }
 
-/// How much of a client is drawn.
+/// The level of detail of a client's card.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Card {
     #[default]
@@ -106,19 +107,19 @@ pub enum Card {
     Line,
 }
 
-/// How many of everything there are.
+/// The numbers of nodes, partitions and card lines that a layout must fit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     pub brokers: usize,
-    /// For each topic.
+    /// The partition count of each topic.
     pub partitions: Vec<usize>,
     pub controllers: usize,
     pub producers: usize,
-    /// Programs outside of the simulation that stand beside the producers.
+    /// The cards of external clients, which are placed with the producers.
     pub outside: usize,
-    /// For each member of each group, how many lines its card has: one for each partition, and one for the library of a program outside.
+    /// For each member of each group, the number of lines on its card: one per partition, plus one for an external client's library.
     pub groups: Vec<Vec<usize>>,
-    /// The same for consumers without a group.
+    /// The number of lines on the card of each consumer without a group.
     pub ungrouped: Vec<usize>,
 }
 
@@ -130,7 +131,7 @@ impl Counts {
             partitions: view.topics.iter().map(|t| t.partitions.len()).collect(),
             controllers: view.controllers.len(),
             producers: view.producers.len(),
-            // What has no card of its own is counted in one.
+            // External clients without a card of their own share one overflow card.
             outside: view.outside.len() + usize::from(view.more_outside > 0),
             groups: view.groups.iter().map(|g| g.members.iter().map(lines).collect()).collect(),
             ungrouped: view.ungrouped.iter().map(lines).collect(),
@@ -153,13 +154,13 @@ pub struct Column {
     pub cells: f64,
 }
 
-/// A topic's headline.
+/// The heading above a topic's columns.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TopicHead {
     /// Where its columns begin and end.
     pub left: f64,
     pub right: f64,
-    /// The height of the bracket over them.
+    /// The y coordinate of the bracket over the columns.
     pub bracket: Option<f64>,
     /// Where its name begins; `None` if there is no room for it.
     pub text: Option<Point>,
@@ -173,13 +174,13 @@ pub struct GroupBox {
     pub members: Vec<Rect>,
 }
 
-/// One end of a line: a node, by its index in the view.
+/// One end of a line between nodes, identified by the node's index in the view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum End {
     Controller(usize),
     Broker(usize),
     Producer(usize),
-    /// A program outside of the simulation, by its card beside the producers.
+    /// An external client, by the index of its producer card.
     Outside(usize),
     /// Members of groups come first.
     Consumer(usize),
@@ -196,9 +197,10 @@ pub struct Plan {
     pub counts: Counts,
 }
 
+/// The positions and sizes of everything on the scene, in scene units.
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
-    /// What it was made for.
+    /// The input from which this layout was computed.
     pub plan: Plan,
     pub fold: Fold,
     pub zoom: Zoom,
@@ -208,18 +210,17 @@ pub struct Layout {
     pub origin: Point,
     /// The stage in units. In portrait its height is what the contents need.
     pub size: (f64, f64),
-    /// All rows, with ports at both sides.
+    /// The rectangle around all broker rows, with ports on both sides.
     pub rack: Rect,
     pub rows: Vec<Rect>,
-    /// Where things are within a row.
+    /// The positions of the parts within a broker row.
     pub anatomy: Anatomy,
     pub columns: Vec<Column>,
     pub topics: Vec<TopicHead>,
-    /// Slots of a replica: its latest records and the next one to be written.
+    /// The number of slots per replica: its latest records and the next one to be written.
     pub slots: usize,
-    /// The width of a slot.
     pub slot: f64,
-    /// A magnified part of the rack under it; empty unless the level is `Pixels`.
+    /// The area below the rack that magnifies a part of it; empty unless the zoom level is `Pixels`.
     pub lens: Rect,
     /// The quorum's card.
     pub quorum: Rect,
@@ -228,16 +229,16 @@ pub struct Layout {
     pub producers: Vec<Rect>,
     /// How producers are drawn.
     pub producer_card: Card,
-    /// Programs outside of the simulation, above the producers.
+    /// The cards of external clients, above the producers.
     pub outside: Vec<Rect>,
     pub outside_card: Card,
-    /// The groups' boxes, and last the box of consumers without a group, if there are any.
+    /// The groups' boxes, followed by a box for consumers without a group, if there are any.
     pub groups: Vec<GroupBox>,
     /// How consumers are drawn.
     pub consumer_card: Card,
-    /// x of the control plane's dotted rail.
+    /// The x coordinate of the dotted vertical line for control-plane traffic.
     pub bus: f64,
-    /// x of the rail for requests between neighbouring brokers; others use one 8 to its left.
+    /// The x coordinate of the vertical line for requests between neighbouring brokers. Other broker pairs use a line 8 units to its left.
     pub mesh: f64,
 }
 
@@ -264,8 +265,8 @@ impl Layout {
         layout
     }
 
-    /// What the lens shows: a layout of its own at the `Glyphs` level, of the page of rows and columns around a grid position (1-based),
-    /// together with the first row and column of that page. `None` if there is no lens.
+    /// The layout of the magnifying lens: the page of rows and columns that contains the 1-based grid position `at`, at the `Glyphs` level.
+    /// Also returns the first row and column of that page. `None` if there is no lens.
     pub fn through_lens(&self, at: (usize, usize)) -> Option<(Layout, (usize, usize))> {
         const HEAD: f64 = 26.0;
         const ROW: f64 = 18.0;
@@ -285,7 +286,7 @@ impl Layout {
             scale: self.scale,
             size: self.size,
             rack: Rect::new(self.lens.x, top, self.lens.w, count as f64 * ROW),
-            // Its rows are as low as in a wide window, whatever the fold.
+            // The lens uses the row height of a wide window in every layout mode.
             anatomy: anatomy(Fold::Wide, Zoom::Glyphs, self.lens),
             topics: self.topics.clone(),
             slots: 7,
@@ -324,7 +325,7 @@ impl Layout {
         Point::new(p.x / self.scale - self.origin.x, p.y / self.scale - self.origin.y)
     }
 
-    /// y of a row's wire.
+    /// The y coordinate at which network lines attach to a row.
     pub fn wire_y(&self, row: usize) -> f64 {
         self.rows.get(row).map_or(0.0, |r| r.y + self.anatomy.wire)
     }
@@ -359,7 +360,7 @@ impl Layout {
     }
 }
 
-/// The smallest gap between rows, and the usual one.
+/// The minimum and the preferred gap between rows.
 fn row_gap(zoom: Zoom, fold: Fold) -> (f64, f64) {
     match (zoom, fold) {
         (Zoom::Cells, Fold::Wide) => (24.0, 78.0),
@@ -375,7 +376,7 @@ fn row_gap(zoom: Zoom, fold: Fold) -> (f64, f64) {
     }
 }
 
-/// The level at which columns of this width are drawn.
+/// The zoom level for columns of this width.
 pub fn zoom_of(column_width: f64) -> Zoom {
     match column_width {
         w if w >= 76.0 => Zoom::Cells,
@@ -395,7 +396,7 @@ fn face_width(zoom: Zoom) -> f64 {
     }
 }
 
-/// The width right of the columns: the request rail, and at the coarse levels each broker's number of leaderships.
+/// The width to the right of the columns, for the request lines and, at coarse zoom levels, each broker's leader count.
 fn rail_width(zoom: Zoom) -> f64 {
     match zoom {
         Zoom::Cells | Zoom::Bars => RAIL,
@@ -418,7 +419,7 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
     let mut scale = (width / BOX.0).min(height / BOX.1).min(1.5);
     let row = |level: Zoom| anatomy(Fold::Wide, level, Rect::default()).height;
     let needed = |level: Zoom| TOP + n * row(level) + (n - 1.0) * row_gap(level, Fold::Wide).0 + 18.0;
-    // A few brokers more shrink the scene a little before they lower the level.
+    // To fit a few more brokers, shrink the scene a little before switching to a coarser zoom level.
     let finest = zoom_of(column_width(COLUMNS + (width / scale - BOX.0).max(0.0), counts, 132.0));
     let levels = [Zoom::Cells, Zoom::Bars].into_iter().filter(|level| *level >= finest);
     let shrunk = levels.map(|level| height / needed(level)).find(|shrunk| *shrunk >= 0.8_f64.min(scale));
@@ -441,7 +442,7 @@ fn wide(width: f64, height: f64, counts: &Counts) -> Layout {
     let origin_x = ((w - (BOX.0 + room.max(0.0) + face + rail - FACE - RAIL - COLUMNS)) / 2.0).max(0.0);
     let mut anatomy = anatomy(Fold::Wide, zoom, Rect::new(218.0, TOP, rack_width, 0.0));
     if zoom == Zoom::Pixels {
-        // As high as the lens leaves room for.
+        // Make the rows as tall as possible while leaving room for the lens.
         anatomy.flatten(((h - TOP - 220.0) / n).floor().clamp(2.0, 28.0));
     }
     let (least, usual) = row_gap(zoom, Fold::Wide);
@@ -567,7 +568,7 @@ fn portrait(fold: Fold, width: f64, counts: &Counts) -> Layout {
         layout.place_producers_above(Rect::new(16.0, 4.0, 328.0, 64.0), 68.0, counts);
     } else {
         layout.place_quorum(Rect::new(574.0, 16.0, 164.0, 44.0), 0.0, counts.controllers);
-        // The control rail runs down across the topics' names.
+        // Shorten topic headings that the vertical control line would cross.
         let rail = layout.quorum.x + 20.0;
         for topic in layout.topics.iter_mut().filter(|topic| zoom <= Zoom::Bars && topic.left < rail && topic.right > rail) {
             topic.right = rail - 8.0;

@@ -1,8 +1,8 @@
-//! How wide words are in the page's faces. SVG neither wraps nor shortens text, so a layout has to know before anything is drawn.
+//! Estimates the width of text in the page's fonts. SVG neither wraps nor truncates text, so the layout must know widths before drawing.
 
 use crate::kafka::record::TopicPartition;
 
-/// A face of the page. Which fonts a visitor has is unknown, so the estimates hold for wide ones.
+/// A font style of the page. The user's fonts are unknown, so the estimates assume wide ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Face {
     Sans,
@@ -10,7 +10,7 @@ pub enum Face {
     Mono,
 }
 
-/// The width of a text at a font size, in the size's own unit.
+/// The estimated width of a text, in the same unit as the font `size`.
 pub fn width(text: &str, face: Face, size: f64) -> f64 {
     text.chars().map(|letter| advance(letter, face)).sum::<f64>() * size
 }
@@ -27,7 +27,7 @@ fn advance(letter: char, face: Face) -> f64 {
     }
 }
 
-/// The text, or with an ellipsis as much of it as there is room for.
+/// Truncates the text with an ellipsis if it is wider than `room`.
 pub fn fitted(text: &str, face: Face, size: f64, room: f64) -> String {
     if width(text, face, size) <= room {
         return text.to_owned();
@@ -40,7 +40,7 @@ pub fn fitted(text: &str, face: Face, size: f64, room: f64) -> String {
     text.chars().take_while(fits).chain(['…']).collect()
 }
 
-/// The text in lines that fit into the room, as far as its words do.
+/// Wraps the text at spaces into lines no wider than `room`. A word that is too wide is not split.
 pub fn lines(text: &str, face: Face, size: f64, room: f64) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split(' ') {
@@ -55,7 +55,7 @@ pub fn lines(text: &str, face: Face, size: f64, room: f64) -> Vec<String> {
     lines
 }
 
-/// The same for a partition. Its number tells it from its neighbours, so only the topic is shortened.
+/// Truncates a partition's name to `room`. Only the topic is shortened, because the number distinguishes the partition from its neighbours.
 pub fn fitted_partition(partition: &TopicPartition, face: Face, size: f64, room: f64) -> String {
     let number = format!("-{}", partition.partition);
     fitted(&partition.topic, face, size, room - width(&number, face, size)) + &number

@@ -1,4 +1,4 @@
-//! Sums up a run's facts for the picture: who led each partition, and which logs were truncated.
+//! The history that the scene needs, collected from a run's facts: who led each partition, and which logs were truncated.
 
 use super::cursor::Cursor;
 use crate::kafka::fact::Fact;
@@ -8,7 +8,7 @@ use crate::sim::{Micros, SortedMap};
 use crate::world::trace::Entry;
 use std::collections::VecDeque;
 
-/// Leadership changes remembered.
+/// How many leadership changes are kept.
 const MOVES: usize = 16;
 
 /// A change of leadership.
@@ -25,14 +25,14 @@ pub struct Moved {
 /// A truncation of a replica's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cut {
-    /// The log end offset before.
+    /// The log end offset before the truncation.
     pub from: i64,
-    /// The log end offset after.
+    /// The log end offset after the truncation.
     pub to: i64,
     pub at: Micros,
 }
 
-/// What the facts up to the playhead add up to. It follows the playhead in both directions.
+/// Replica roles, truncations and leader changes up to the playhead. It is rebuilt when the playhead moves back.
 #[derive(Clone, Debug, Default)]
 pub struct Memory {
     cursor: Cursor,
@@ -42,7 +42,7 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// Moves to the end of `facts`.
+    /// Catches up to the end of `facts`, starting over if the run was rewound or replaced.
     pub fn follow(&mut self, facts: Facts) {
         if self.cursor.is_lost(facts) {
             *self = Memory::default();
@@ -52,7 +52,7 @@ impl Memory {
         }
     }
 
-    /// Whether a broker last led a partition or followed; `None` if it had no replica of it.
+    /// Whether a broker's last role for a partition was leader; `None` if it had no replica of the partition.
     pub fn led(&self, broker: i32, partition: &TopicPartition) -> Option<bool> {
         self.led.get(&(broker, partition.clone())).copied()
     }

@@ -1,4 +1,5 @@
-//! Metrics under Kafka's JMX names, computed from a run's facts: gauges have a value from each point on, meters a count at each point.
+//! Metrics under Kafka's JMX names, computed from a run's facts. A gauge's point is its value from then on; a meter's point is a count of
+//! events.
 
 use super::cursor::Cursor;
 use super::view::ClusterView;
@@ -9,7 +10,7 @@ use crate::sim::{Micros, SortedMap};
 use crate::world::FIRST_CONTROLLER;
 use crate::world::trace::Entry;
 
-/// Points kept for each metric; beyond that the older half is dropped.
+/// When a meter has more points than this, the older half is dropped.
 const POINTS: usize = 20_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,7 +81,7 @@ impl Metric {
     }
 }
 
-/// A partition as the gauges count it.
+/// The state of a partition that the gauges need.
 #[derive(Clone, Debug, Default)]
 struct Part {
     in_sync: usize,
@@ -92,7 +93,7 @@ struct Part {
     asked: Option<usize>,
 }
 
-/// The metrics of a run. They follow the run as it grows, and start over when another run takes its place.
+/// The metrics of a run. They are updated as the run grows, and reset when the run is rewound or replaced.
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
     cursor: Cursor,

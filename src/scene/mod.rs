@@ -1,4 +1,4 @@
-//! Draws a world: what stands, what flies, where everything is, and how fast time should run. Nothing here changes a world.
+//! Turns a world into a picture: nodes, messages in flight, their layout, and the playback speed. Nothing here modifies a world.
 
 pub mod caption;
 pub mod complete;

@@ -1,5 +1,5 @@
-//! Decides which caption is shown, and lets time wait until it is read. The visitor's record comes first, then what has just happened to the
-//! cluster, then the cluster's state.
+//! Chooses the caption to show, and holds simulated time until it has been read. The user's own record has priority, then recent changes to
+//! the cluster, then the cluster's state.
 
 use super::caption::{self, Caption, is_news};
 use super::cursor::Cursor;
@@ -20,29 +20,29 @@ use std::rc::Rc;
 
 /// How many explanations are kept to be read again.
 const MAX_PAST_CAPTIONS: usize = 8;
-/// How many of the latest facts are read at once. More happen only at high speeds, and before a jump of the playhead.
+/// How many of the latest facts are read in one call. There are more only at high speeds, or after a seek.
 const MAX_FACTS_READ: u64 = 1_000;
-/// A fact that waits for its turn is dropped after this much cluster time.
+/// A fact that is still waiting for its caption is dropped after this much simulated time.
 const MAX_NEWS_AGE: Micros = SECOND;
-/// Up to this fixed speed, a hop lasts long enough for a caption of its own.
+/// Up to this fixed speed, each message is in flight long enough to get its own caption.
 const SLOW_MOTION: Rate = REAL_TIME / 200;
 
-/// How long the words of a caption need, in real microseconds.
+/// The time needed to read a caption, in real microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reading {
     pub headline: Micros,
-    /// The headline and its reason.
+    /// The time for both the headline and the reason.
     pub whole: Micros,
 }
 
-/// An explanation that was shown before, and the fact that it tells.
+/// A caption that was shown earlier, and the fact that it explains.
 #[derive(Clone, Debug)]
 pub struct PastCaption {
     pub caption: Caption,
     pub entry: Rc<Entry>,
 }
 
-/// Words that stand in the caption's place: those of a question, or an earlier explanation.
+/// The timing of a text that temporarily replaces the caption: a question's text or an earlier caption.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Aside {
     /// In real microseconds.
@@ -57,36 +57,38 @@ fn kind(caption: &Caption) -> Kind {
     (discriminant(caption), caption.journey().map(|journey| discriminant(&journey.step)))
 }
 
-/// Whether it tells an election whose outcome is not known yet. In a moment the new leader takes over, which shows what was lost.
+/// Whether the caption reports an election whose data loss is still unknown, because the new leader has not taken over yet.
 fn is_unfinished(caption: &Caption) -> bool {
     matches!(caption, Caption::Elected { failover: None, .. })
 }
 
+/// Chooses the caption under the scene and paces playback so that it can be read.
 #[derive(Clone, Debug, Default)]
 pub struct Narrator {
     pacer: Pacer<Caption>,
     aside: Pacer<Aside>,
     /// The fact that the caption explains, if it explains one.
     explains: Option<Rc<Entry>>,
-    /// Whether time waits for the caption. It doesn't for a description of the cluster's state.
+    /// Whether playback waits until the caption is read. False for descriptions of the cluster's state.
     is_awaited: bool,
     /// The last instant at which the caption is known to hold, and how many commands the run had when that was found.
     last_true: Option<(Micros, usize)>,
-    /// The pointer or the focus is on the caption: it stays as long as it is true, unless the visitor acts.
+    /// Whether the caption is hovered or focused. It then stays for as long as it is true, unless the user issues a command.
     pub is_held: bool,
     /// The fixed speed of the last frame; `None` if the director chose it.
     fixed: Option<Rate>,
-    /// The newest record that a command sent, and the steps of its way that have been read.
+    /// The latest manually sent record, and the steps of its journey whose captions have been read.
     followed: Option<(Followed, Vec<Step>)>,
     news: Vec<Rc<Entry>>,
     cursor: Cursor,
     past: VecDeque<PastCaption>,
-    /// Kinds of captions that have been read in full. Of these, time waits only for the headline.
+    /// Kinds of captions that have been read in full. For these, playback waits only for the headline.
     known: Vec<Kind>,
 }
 
 impl Narrator {
-    /// Plays a frame of `real` microseconds, at a `fixed` speed or at the director's. Only the director lets time wait.
+    /// Plays a frame of `real` microseconds, at the `fixed` speed if given, or else at the director's. Playback waits for captions only
+    /// under the director.
     pub fn play(&mut self, player: &mut Player, director: &mut Director, fixed: Option<Rate>, real: Micros) -> Pace {
         self.fixed = fixed;
         let pace = if player.is_live() {
@@ -118,7 +120,7 @@ impl Narrator {
         let known = self.last_true.filter(|(at, commands)| lab.now() <= *at && *commands == lab.commands().len());
         let at = known.map_or_else(|| self.find_last_true(lab), |(at, _)| at);
         self.last_true = Some((at, lab.commands().len()));
-        // After the reading time a frame still ends where the record's next step begins, so that no step is skipped.
+        // Even after the reading time, end the frame where the record's next step begins, so that no step is skipped.
         self.pacer.limit(at).filter(|_| is_awaited).map_or((Some(at + 1), 0), |limit| (Some(limit), self.pacer.unread()))
     }
 
@@ -146,7 +148,7 @@ impl Narrator {
         }
     }
 
-    /// Whether [`Narrator::refresh`] is needed before the next picture is shown. This is cheap enough for every frame.
+    /// Whether [`Narrator::refresh`] must be called before the next frame is shown. This is cheap enough to call on every frame.
     pub fn is_outdated(&self, lab: &Lab) -> bool {
         let (world, facts) = (lab.world(), lab.facts());
         let Some(next) = self.cursor.next(facts) else { return true };
@@ -161,7 +163,7 @@ impl Narrator {
             || facts.since(next).any(|(_, entry)| is_news(&entry.fact) || followed(world, entry).is_some())
     }
 
-    /// Chooses the caption for the playhead. `view` is what the picture shows there.
+    /// Chooses the caption for the playhead. `view` must be the view at the playhead.
     pub fn refresh(&mut self, player: &Player, view: &ClusterView, reading: &dyn Fn(&Caption) -> Reading) -> Caption {
         let world = player.lab.world();
         self.last_true.take_if(|(at, _)| *at < world.now);
@@ -180,13 +182,14 @@ impl Narrator {
         self.leave();
         let (time, is_known) = (reading(&caption), self.known.contains(&kind(&caption)));
         self.pacer.show(caption.clone(), if is_known { time.headline } else { time.whole });
-        // A stream is refused again and again.
+        // A steady stream of records is refused repeatedly, so don't wait for that caption again.
         let is_passing = is_known && matches!(caption, Caption::Refused { .. }) || is_unfinished(&caption);
         (self.explains, self.is_awaited) = (explains, is_awaited && !is_passing);
         caption
     }
 
-    /// The caption to show, the fact that it explains, and whether time waits for it. `present` is the caption on the screen, if it still holds.
+    /// Returns the caption to show, the fact that it explains, and whether playback waits for it. `present` is the current caption, if it
+    /// still holds.
     fn choose(&mut self, player: &Player, view: &ClusterView, present: Option<Caption>) -> (Caption, Option<Rc<Entry>>, bool) {
         let world = player.lab.world();
         let journey = self.followed.as_ref().and_then(|(followed, _)| journey::of_followed(world, followed));
@@ -201,11 +204,11 @@ impl Narrator {
         let is_act = |entry: &Rc<Entry>| entry.cause == Cause::Command;
         let stays = self.is_held || !self.pacer.is_read() && (self.explains.is_some() || self.is_awaited);
         let present = present.filter(|_| stays && !news.as_ref().is_some_and(|(entry, _)| is_act(entry)));
-        // The record has priority, except over what the visitor has just done to a message.
+        // The record has priority, except over a fault that the user has just injected into a message.
         let is_injected = |caption: &Caption| matches!(caption, Caption::Injected { .. });
         let is_about_message = present.as_ref().is_some_and(is_injected) && !self.pacer.is_read()
             || news.as_ref().is_some_and(|(entry, caption)| is_act(entry) && is_injected(caption));
-        // While nothing happens to it, there is time for what has happened to the cluster: that is often why it can go on.
+        // While the record is idle, show changes to the cluster instead: they often explain why the record can continue.
         let is_idle = journey.as_ref().is_some_and(|journey| matches!(journey.step, Step::Pending { .. }));
         let is_new = self.followed.as_ref().is_some_and(|(_, read)| read.is_empty());
         let is_first = (is_unread && !is_idle || is_in_flight || is_new) && !is_about_message;
@@ -216,7 +219,7 @@ impl Narrator {
             (.., Some((entry, caption))) => (caption, Some(entry), true),
             (Some(journey), ..) => (Caption::Record(journey), None, is_unread),
             (None, ..) => {
-                // Other records pass too quickly for a caption of each hop, so time waits for each kind of step only once.
+                // Other records pass too quickly to caption every message, so playback waits for each kind of step only once.
                 let is_slow = !player.playing || self.fixed.is_some_and(|rate| rate <= SLOW_MOTION);
                 let caption = caption::of_instant(world, view, &|hop| is_slow || self.fixed.is_none() && !self.known.contains(&kind(hop)));
                 let is_awaited = caption.journey().is_some();
@@ -225,7 +228,7 @@ impl Narrator {
         }
     }
 
-    /// Shows other words in the caption's place, or the caption again. Time waits for them as for a caption.
+    /// Sets the text that replaces the caption, or restores the caption with `None`. Playback waits for the text as it does for a caption.
     pub fn set_aside(&mut self, aside: Option<Aside>) {
         match aside {
             Some(aside) => self.aside.show(aside, aside.reading_time),
@@ -237,24 +240,24 @@ impl Narrator {
         self.aside.is_read()
     }
 
-    /// The caption was explained elsewhere while time stood still.
+    /// Marks the caption as read, for when it was explained elsewhere while playback was paused.
     pub fn skip(&mut self) {
         self.pacer.skip();
     }
 
-    /// The explanations before this one, latest first.
+    /// The earlier captions, latest first.
     pub fn past(&self) -> impl Iterator<Item = &PastCaption> {
         self.past.iter().rev()
     }
 
-    /// Forgets the present caption, because the playhead was moved.
+    /// Forgets the current caption. Call this after the playhead was moved.
     pub fn moved(&mut self) {
         self.leave();
         let (past, known) = (std::mem::take(&mut self.past), std::mem::take(&mut self.known));
         *self = Narrator { past, known, fixed: self.fixed, ..Narrator::default() };
     }
 
-    /// Another run is played: each kind of caption gets its full time again.
+    /// Gives each kind of caption its full reading time again. Call this when another run is played.
     pub fn begin_again(&mut self) {
         self.known.clear();
     }
@@ -276,12 +279,12 @@ impl Narrator {
         }
     }
 
-    /// Takes the caption off the screen. An explanation is kept to be read again.
+    /// Removes the current caption. If it explains a fact, it is added to the past captions.
     fn leave(&mut self) {
         let shown = std::mem::take(&mut self.pacer).caption().cloned();
         self.last_true = None;
         let Some((caption, entry)) = shown.zip(self.explains.take()) else { return };
-        // After a jump back it was told once more.
+        // After a rewind, the same fact may have been captioned twice.
         self.past.retain(|past| !Rc::ptr_eq(&past.entry, &entry));
         let place = self.past.partition_point(|past| past.entry.step <= entry.step);
         self.past.insert(place, PastCaption { caption, entry });
@@ -290,14 +293,14 @@ impl Narrator {
         }
     }
 
-    /// Reads the facts since the last call. After a jump, only those count that a viewer would just have seen.
+    /// Reads the facts since the last call. After a seek, only recent facts count.
     fn read_facts(&mut self, player: &Player) {
         let (lab, facts) = (&player.lab, player.lab.facts());
         let next = self.cursor.next(facts).filter(|_| self.pacer.caption().is_some());
         let is_recent = |entry: &Rc<Entry>| lab.now() - entry.at <= MAX_NEWS_AGE;
         self.news.retain(|entry| next.is_some() && is_recent(entry));
         self.followed.take_if(|_| next.is_none());
-        // Nothing is told of how the scene was set up.
+        // Facts from the scenario's setup get no captions.
         let opened_at = player.opening().checked_sub(1).and_then(|last| lab.commands().get(last)).map_or(EPOCH, |last| last.when.at);
         let first = next.unwrap_or(0).max(facts.end().saturating_sub(MAX_FACTS_READ));
         for (_, entry) in facts.since(first).filter(|(_, entry)| entry.at >= opened_at) {
@@ -316,7 +319,8 @@ impl Narrator {
         self.cursor = Cursor::after(facts);
     }
 
-    /// The explanation whose turn it is: the most important one, and of equal ones that about the followed record's partition.
+    /// The next pending fact to explain, with its caption: the one with the highest priority, preferring the followed record's partition on
+    /// a tie.
     fn next_news(&self, world: &World, view: &ClusterView, journey: Option<&Journey>) -> Option<(Rc<Entry>, Caption)> {
         let explained = |entry: &Rc<Entry>| Some((entry.clone(), caption::of_fact(world, view, &self.news, entry)?.now(world, view)?));
         let concerns = |entry: &Entry| journey.is_some_and(|journey| entry.fact.partition() == Some(&journey.partition));
@@ -325,7 +329,8 @@ impl Narrator {
         all.filter_map(explained).max_by_key(|(entry, caption)| (caption.weight(), concerns(entry)))
     }
 
-    /// An explanation stands for the facts of the same step, and for facts of its kind that come with it. Each act is told by itself.
+    /// Drops the pending facts that `caption` covers: those of the same step, and those with the same kind of caption. Facts caused
+    /// directly by another command keep their own caption.
     fn drop_news_of(&mut self, world: &World, view: &ClusterView, entry: &Rc<Entry>, caption: &Caption) {
         let all = std::mem::take(&mut self.news);
         let is_told = |news: &Rc<Entry>| {
@@ -337,7 +342,7 @@ impl Narrator {
     }
 }
 
-/// The record that a command sent, if that is what a fact says.
+/// The record to follow, if the fact reports a manually sent record.
 fn followed(world: &World, entry: &Entry) -> Option<Followed> {
     let Fact::RecordSent { record, key, .. } = &entry.fact else { return None };
     world.is_by_hand(*record).then(|| Followed { id: *record, key: key.clone() })

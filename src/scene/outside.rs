@@ -1,4 +1,5 @@
-//! Reads the programs outside of the simulation: who has a card, what each writes and reads, and what it was told.
+//! Builds the views of external clients (real programs connected to the simulation): which ones get a card, what they write and read, and
+//! the responses they got.
 
 use super::read::position;
 use super::share::shared;
@@ -10,24 +11,24 @@ use crate::world::{Answered, OutsideNode, Trouble, World};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// How many cards there are for those that write. The others are counted.
+/// The maximum number of producer cards. Further clients are only counted.
 const CARDS: usize = 4;
-/// How many that have ended keep their cards, so that somebody who ran a short program sees what became of it.
+/// How many exited clients keep their cards, so that the user can see the result of a short-lived program.
 const ENDED: usize = 2;
-/// Who neither writes nor reads gets a card after this time. Most tools don't take so long.
+/// A client that neither writes nor reads gets a card after this time. Most command-line tools exit sooner.
 const SHORT: Micros = SECOND;
-/// Who lost its connections and says nothing for so long has ended.
+/// A client without connections is considered to have exited after this long without a request.
 const SILENT: Micros = 60 * SECOND;
-/// How many partitions are listed.
+/// The maximum number of partitions listed on a producer card.
 const LISTED: usize = 12;
 
-/// The programs that have cards.
+/// The external clients that have cards.
 #[derive(Default)]
 pub(super) struct Outside {
     pub(super) writers: Vec<Rc<OutsideView>>,
-    /// How many more there are.
+    /// The number of writers that didn't get a card.
     pub(super) others: usize,
-    /// Those that read, each with its group. One that also writes has a second card.
+    /// The consuming clients, each with its group. A client that also writes is in `writers` too.
     pub(super) readers: Vec<(Option<Rc<str>>, ConsumerView)>,
 }
 
@@ -49,7 +50,7 @@ pub(super) fn read(world: &World) -> Outside {
         (shown.iter().filter(|(_, client, _)| writes(client) || !reads(client)).collect(), shown.iter().filter(|of| reads(of.1)).collect());
     let others = writers.len().saturating_sub(CARDS);
     writers.truncate(CARDS);
-    // In the order in which they came, so that none moves when another ends.
+    // Sort by arrival, so that no card moves when another client exits.
     writers.sort_by_cached_key(|(node, ..)| *node);
     readers.sort_by_cached_key(|(node, ..)| *node);
     Outside {
@@ -67,7 +68,7 @@ fn reads(client: &OutsideNode) -> bool {
     client.group.is_some() || !client.reads.is_empty()
 }
 
-/// When the session of one of its members ends, if the group knows it.
+/// When the session of the client's group member `member` expires; `None` if the group doesn't know the member.
 pub(super) fn session_ends_at(world: &World, client: &OutsideNode, member: &str) -> Option<Micros> {
     let group = client.group.as_ref()?;
     let known = world.brokers.get(&world.coordinator(group)?)?.groups.group(group)?;
@@ -76,7 +77,7 @@ pub(super) fn session_ends_at(world: &World, client: &OutsideNode, member: &str)
 
 fn writer(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> OutsideView {
     let mut writes: Vec<WriteView> = client.writes.keys().map(|partition| write(world, node, client, partition)).collect();
-    // Trouble comes first. Otherwise each has its place, whatever it gets.
+    // Problems come first. The sort is stable, so the other partitions keep their order.
     writes.sort_by_cached_key(|write| !write.is_trouble());
     writes.truncate(LISTED);
     OutsideView {
@@ -90,7 +91,7 @@ fn writer(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Outsid
     }
 }
 
-/// What is said of its acks, in steps that somebody can follow.
+/// The client's ack status, with durations rounded down so that the display doesn't change too fast to read.
 fn ack(now: Micros, client: &OutsideNode) -> AckView {
     let stepped = |since: Micros| {
         let span = (now - since).max(0);
@@ -104,7 +105,7 @@ fn ack(now: Micros, client: &OutsideNode) -> AckView {
     }
 }
 
-/// What became of its latest write to a partition.
+/// The outcome of the client's latest write to a partition.
 fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPartition) -> WriteView {
     let stored = world.ledger.latest_of(partition, node);
     let (of, offset) = (partition.clone(), stored.map(|position| position.offset));
@@ -114,7 +115,7 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
     let acked = if let Some(Answered::Acknowledged(last)) = write.answer { Some(last) } else { None };
     let (position, outcome) = match (write.answer, stored) {
         _ if write.acks == 0 => (stored, OutcomeView::Unasked { partition: of, offset, gone: false }),
-        // A leader has it, and has not answered yet.
+        // The leader has appended the batch but has not responded yet.
         (_, Some(position)) if write.open > 0 && acked.is_none_or(|last| position.offset > last) => {
             (stored, OutcomeView::Waiting { partition: of, offset: position.offset })
         }
@@ -139,7 +140,7 @@ fn write(world: &World, node: NodeId, client: &OutsideNode, partition: &TopicPar
     WriteView { position, outcome }
 }
 
-/// What the program's own log calls it.
+/// The failure under the name that the client's own log uses.
 fn failure(client: &OutsideNode, trouble: Trouble) -> NoAnswer {
     match trouble {
         Trouble::Refused(error) => NoAnswer::Error(error.name().into()),
@@ -155,7 +156,7 @@ fn reader(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Consum
     let group = client.group.as_ref().filter(|group| world.share_group(group).is_some());
     let read = |partition: &TopicPartition| {
         let read = client.reads.get(partition);
-        // A share group remembers where it is; its members don't.
+        // A share group tracks the position; its members don't.
         let next = match group {
             Some(group) => shared(world, group, partition).filter(|shared| shared.is_loaded).map(SharePartition::start_offset),
             None => read.and_then(|read| read.next),
@@ -163,7 +164,7 @@ fn reader(world: &World, node: NodeId, client: &OutsideNode, up: bool) -> Consum
         let failed = read.and_then(|read| read.trouble).map(|trouble| failure(client, trouble));
         PositionView { failed, ..position(world, partition, next) }
     };
-    // Others read its partitions once the group has dropped it.
+    // Once the group has removed the member, its partitions belong to other members.
     let is_member = client.members.keys().any(|member| session_ends_at(world, client, member).is_some()) || group.is_some();
     let has_partitions = if up { is_member || client.members.is_empty() } else { is_member };
     ConsumerView {

@@ -1,4 +1,5 @@
-//! Makes time wait for the caption, so that a caption never describes a picture that is gone. The lab and the front page's figures share it.
+//! Holds simulated time until the caption has been read, so that a caption never describes a state that has passed. Shared by the lab and
+//! the front page's figures.
 
 use crate::sim::Micros;
 
@@ -28,22 +29,22 @@ impl<C: PartialEq> Pacer<C> {
         }
     }
 
-    /// Replaces the caption with a later form of itself, such as one with a smaller countdown. The reading time goes on.
+    /// Replaces the caption with an updated version, such as one with a smaller countdown, without restarting the reading time.
     pub fn update(&mut self, caption: C) {
         self.caption = Some(caption);
     }
 
-    /// How much reading time is left, in real microseconds.
+    /// The remaining reading time, in real microseconds.
     pub fn unread(&self) -> Micros {
         self.unread
     }
 
-    /// The caption has been on the screen for another `real` microseconds.
+    /// Subtracts `real` microseconds from the remaining reading time.
     pub fn elapse(&mut self, real: Micros) {
         self.unread = (self.unread - real).max(0);
     }
 
-    /// The viewer asks to go on.
+    /// Marks the caption as read.
     pub fn skip(&mut self) {
         self.unread = 0;
     }

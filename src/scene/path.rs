@@ -1,4 +1,4 @@
-//! The lines that messages travel on: an SVG path, and any point of it by the share of the way covered.
+//! The lines that messages travel on: SVG paths that can also be sampled at any fraction of their length.
 
 use std::fmt;
 
@@ -23,14 +23,14 @@ impl Point {
     }
 }
 
-/// A point as SVG text.
+/// Formats the point as `x y` for SVG.
 impl fmt::Display for Point {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         write!(f, "{} {}", rounded(self.x), rounded(self.y))
     }
 }
 
-/// A number as SVG text.
+/// Formats a coordinate for SVG, rounded to hundredths.
 pub fn n(value: f64) -> String {
     rounded(value).to_string()
 }
@@ -45,7 +45,7 @@ pub struct Path {
     lengths: Vec<f64>,
 }
 
-/// Straight pieces that approximate a curve, to measure it.
+/// How many straight segments approximate a curve when measuring it.
 const CURVE_PIECES: usize = 24;
 const CORNER_PIECES: usize = 4;
 
@@ -108,7 +108,7 @@ impl Path {
         self
     }
 
-    /// The same line backwards. It is only travelled, never drawn, so `d` stays empty.
+    /// The same line in reverse. It is only sampled, never drawn, so `d` stays empty.
     pub fn reversed(&self) -> Path {
         let mut path = Path::default();
         for point in self.points.iter().rev() {
@@ -125,7 +125,7 @@ impl Path {
         self.points.last().copied().unwrap_or_default()
     }
 
-    /// The point at a share of the way, from 0 to 1.
+    /// The point at a fraction of the length, from 0 to 1.
     pub fn at(&self, share: f64) -> Point {
         self.at_length(share.clamp(0.0, 1.0) * self.length())
     }
@@ -140,7 +140,7 @@ impl Path {
         if span <= 0.0 { *to } else { from.toward(*to, (way - from_length) / span) }
     }
 
-    /// The direction at a share of the way, as a vector of length 1.
+    /// The direction at a fraction of the length, as a unit vector.
     pub fn heading(&self, share: f64) -> Point {
         let way = share.clamp(0.0, 1.0) * self.length();
         let (before, after) = (self.at_length((way - 1.0).max(0.0)), self.at_length((way + 1.0).min(self.length())));

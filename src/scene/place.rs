@@ -4,25 +4,25 @@ use super::view::Counter;
 use crate::lab::change::Change;
 use serde::{Deserialize, Serialize};
 
-/// What the stage shows.
+/// The view that the stage shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MainView {
     #[default]
     Cluster,
-    /// The same run as lanes over time.
+    /// The current run as a space-time diagram, with lanes over time.
     SpaceTime,
-    /// Where keys go.
+    /// How keys map to partitions.
     Keys,
-    /// Clusters pasted in, this run taken away.
+    /// Import of a pasted cluster, and export of the current run.
     InOut,
-    /// A real cluster's past.
+    /// The history of a real cluster, read from its metadata log.
     Incident,
 }
 
-/// What the upper part of the rail shows.
+/// The panel shown in the upper part of the rail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RailPage {
-    /// How to read the picture.
+    /// How to read the scene.
     Reading,
     Selection,
     Add,
@@ -30,48 +30,48 @@ pub enum RailPage {
     Connect,
     /// The form for a new cluster.
     NewCluster,
-    /// What would happen to partitions if brokers failed.
+    /// The predicted effect of broker failures.
     WhatIf,
-    /// What could have been different in the run.
+    /// How the run would have gone with one change.
     Alternatives,
     /// "Can this lose my data?"
     Search,
     /// "How likely is it?"
     Odds,
-    /// What the run did to each client.
+    /// How the run affected each client.
     Summary,
     /// The list of questions.
     Questions,
-    /// The question that is open.
+    /// The open question.
     Question,
-    /// The runs that can be returned to.
+    /// The saved runs.
     Runs,
-    /// Which metrics are shown.
+    /// The choice of metrics to chart.
     Metrics,
-    /// What a counter of the bar counts.
+    /// The items counted by a health counter in the top bar.
     #[serde(skip)]
     Counted(Counter),
     Help,
-    /// "Tools": everything that the bar leaves out.
+    /// The "Tools" menu, with everything that the top bar omits.
     Menu,
-    /// The rail is folded, or the list of events takes all of it.
+    /// No panel: the rail is collapsed, or the event log fills it.
     #[default]
     None,
 }
 
 impl RailPage {
-    /// Whether the page computes its answer from the run at one instant.
+    /// Whether the panel computes its result from the run at one instant.
     pub fn is_about_an_instant(self) -> bool {
         matches!(self, RailPage::WhatIf | RailPage::Search | RailPage::Odds | RailPage::Alternatives)
     }
 
-    /// Whether it has nothing to do with the run on the screen.
+    /// Whether the panel is independent of the displayed run.
     pub fn is_about_the_page(self) -> bool {
         matches!(self, RailPage::Questions | RailPage::Runs | RailPage::NewCluster | RailPage::Help | RailPage::Menu)
     }
 }
 
-/// What is open, besides the run.
+/// The open view, panel and selection, as saved in browser storage and in links.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Place {
@@ -80,10 +80,10 @@ pub struct Place {
     pub page: RailPage,
     #[serde(skip_serializing_if = "is_default")]
     pub selected: Option<String>,
-    /// What is different in the run that stands beside this one, as it is typed.
+    /// The change of the side-by-side twin, in console syntax.
     #[serde(skip_serializing_if = "is_default")]
     pub twin: Option<String>,
-    /// The folder of a question without an outcome.
+    /// The folder of the open question, if it is undecided.
     #[serde(skip_serializing_if = "is_default")]
     pub question: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! Fading rings around what just happened, and the arrow of a leadership that moved.
+//! Fading rings that mark recent facts, and the arrow that shows a leader change.
 
 use super::compose::NodeIndex;
 use super::layout::{End, Layout};
@@ -17,11 +17,11 @@ use std::rc::Rc;
 pub struct Pulse {
     pub at: Point,
     pub ink: Ink,
-    /// The share of its life that is over, from 0 to 1.
+    /// The elapsed fraction of its lifetime, from 0 to 1.
     pub age: f64,
 }
 
-/// The age of something in screen microseconds, at a playback rate in millionths.
+/// The real microseconds that have passed between the simulated instants `at` and `now`, at a playback rate in millionths.
 pub fn screen_age(at: Micros, now: Micros, rate: u64) -> i64 {
     scaled(now - at, SCREEN_SECOND, rate.max(1) as i64)
 }
@@ -89,12 +89,13 @@ fn place(entry: &Entry, layout: &Layout, view: &ClusterView, node_index: &NodeIn
     }
 }
 
-/// Where a replica's role stands in its row; where there is no room for a role, its cells stand there.
+/// The y offset of a replica's role label within its row. In rows too small for the label, the cells are there instead.
 fn role_y(layout: &Layout) -> f64 {
     layout.anatomy.strip.0 + 11.0
 }
 
-/// The arrow between two rows and its opacity; `None` if the change is too old or the partition had no leader before.
+/// The arrow from the old leader's row to the new leader's, and its opacity; `None` if the change is too old or the partition had no leader
+/// before.
 pub fn moved_line(moved: &Moved, now: Micros, rate: u64, layout: &Layout, node_index: &NodeIndex) -> Option<(Path, f64)> {
     let age = screen_age(moved.at, now, rate);
     if !(0..MOVED).contains(&age) || layout.zoom > super::layout::Zoom::Bars {

@@ -22,12 +22,11 @@ use std::rc::Rc;
 const CUT_SHOWN: i64 = SECOND;
 /// With more partitions than this, records are too small to see and are left out.
 const CELLS_UP_TO: usize = 24;
-/// Where there could be more lines than this, only changed links are drawn.
+/// If the cluster could need more lines than this, only changed links are drawn.
 const LINES_UP_TO: usize = 200;
-/// How many of its last records a replica shows that is too far behind for the offsets in sight. Without them a dead broker's row would look
-/// empty once the others' logs have grown, as if its disk had lost everything.
+/// How many of its last records a replica shows when it lags behind the whole visible offset range. Otherwise a dead broker's row would
+/// look empty once the other logs have grown, as if its disk had been wiped.
 const LAST_SHOWN: i64 = 3;
-/// Where brokers listen by default.
 const PORT: u16 = 9092;
 /// How many records a producer's card lists.
 const OUTCOMES: usize = 3;
@@ -39,11 +38,11 @@ pub struct ViewOptions {
     pub slots: usize,
     /// The highlighted record.
     pub record: Option<(TopicPartition, OffsetAndEpoch)>,
-    /// Where logs end in a run that is shown beside this one: the same offsets then stand in the same slots.
+    /// The log end offsets of a run shown beside this one, so that both runs put the same offsets in the same slots.
     pub ends: SortedMap<TopicPartition, i64>,
-    /// The only partition that there is room for, with the brokers that have it.
+    /// If set, only this partition and the brokers that host it are shown.
     pub only: Option<TopicPartition>,
-    /// Where programs outside reach each broker.
+    /// The port on which external clients reach each broker.
     pub ports: SortedMap<i32, u16>,
 }
 
@@ -53,7 +52,7 @@ impl Default for ViewOptions {
     }
 }
 
-/// Where the longest log of each partition ends in these worlds.
+/// The highest log end offset of each partition in the two worlds.
 pub fn ends(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
     let mut ends = SortedMap::new();
     for world in worlds {
@@ -68,7 +67,7 @@ pub fn ends(worlds: [&World; 2]) -> SortedMap<TopicPartition, i64> {
     ends
 }
 
-/// What the page shows of a world.
+/// Builds the view of the cluster that the page draws.
 pub fn view(world: &World, memory: &Memory, options: &ViewOptions) -> ClusterView {
     let image = world.metadata();
     let mut topics: Vec<TopicView> = image.map(|image| topics(world, image, memory, options)).unwrap_or_default();
@@ -136,7 +135,7 @@ fn controllers(world: &World) -> Vec<ControllerView> {
 fn broker(world: &World, broker: &Broker, topics: &[TopicView], options: &ViewOptions) -> BrokerView {
     let node = NodeId(broker.id);
     let registration = world.metadata().and_then(|m| m.brokers.get(&broker.id));
-    // A broker without a node under `/brokers/ids` is as good as fenced.
+    // A broker without a znode under `/brokers/ids` is treated as fenced.
     let fenced = registration.map_or(broker.zk.is_some(), |r| r.fenced);
     let state = if !world.is_up(node) {
         BrokerState::Down
@@ -169,7 +168,7 @@ fn broker(world: &World, broker: &Broker, topics: &[TopicView], options: &ViewOp
 
 fn topics(world: &World, image: &MetadataImage, memory: &Memory, options: &ViewOptions) -> Vec<TopicView> {
     let mut shown: Vec<_> = image.topics.iter().filter(|(name, _)| !is_internal(name)).collect();
-    // In the order of their creation, so that none moves when another is added.
+    // Sort by creation order, so that adding a topic doesn't move the others.
     shown.sort_by_cached_key(|(_, topic)| topic.id);
     let with_cells = shown.iter().map(|(_, t)| t.partitions.len()).sum::<usize>() <= CELLS_UP_TO;
     shown
@@ -198,7 +197,7 @@ fn partition(
     options: &ViewOptions,
     with_cells: bool,
 ) -> PartitionView {
-    // As they are assigned: the first one alive would lead next.
+    // Sort the ISR in assignment order: the first live replica would be the next leader.
     let mut isr = registration.isr.clone();
     isr.sort_by_cached_key(|id| registration.replicas.iter().position(|replica| replica == id));
     let brokers: Vec<&Broker> =
@@ -250,7 +249,7 @@ fn replica(
         None if memory.led(broker.id, partition) == Some(true) => Role::WasLeader,
         None => Role::WasFollower,
     };
-    // Without a process there is no high watermark in memory, only the last checkpoint, which is too old to call records pending.
+    // A stopped broker has only its checkpointed high watermark, which is too stale to mark records as pending.
     let high_watermark = live.map_or_else(|| broker.disk.high_watermarks.get(partition).copied().unwrap_or(0), |r| r.high_watermark);
     let mut cells = Vec::new();
     if with_cells {
@@ -265,7 +264,7 @@ fn replica(
                     key: record.key.clone().filter(|_| data),
                     value: record.value.clone().filter(|_| data),
                     kind: batch.kind,
-                    // A follower hears of the high watermark only with its next fetch, and the record is committed before.
+                    // A follower learns the high watermark only with its next fetch, after the record is already committed.
                     pending: live.is_some() && offset >= high_watermark && !world.ledger.is_committed(partition, position),
                     is_yours: record.id.is_some_and(|id| world.is_by_hand(id)),
                     mark: options.record.as_ref().is_some_and(|(p, at)| p == partition && *at == position).then_some(CellMark::Safe),
@@ -373,7 +372,7 @@ fn producers(world: &World) -> Vec<Rc<ProducerView>> {
 
 type Members<'a> = Vec<(NodeId, &'a ConsumerNode)>;
 
-/// The groups with their members; those from `outside` come with the names of their groups.
+/// Builds the group views. `outside` has the external members, each with its group's name.
 fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupView>> {
     let (sharing, outside): (Vec<_>, Vec<_>) = outside.into_iter().partition(|(name, _)| world.share_group(name).is_some());
     let mut groups: SortedMap<Rc<str>, (Members, Vec<ConsumerView>)> = SortedMap::new();
@@ -392,7 +391,7 @@ fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupV
     all
 }
 
-/// The state of a group that its coordinator doesn't know: it has not begun, or it is over.
+/// The state of a group that its coordinator doesn't know: `Dead` if the coordinator is up and no member is, otherwise `None`.
 pub(super) fn state_of_unknown(world: &World, coordinator: Option<i32>, mut members: impl Iterator<Item = NodeId>) -> Option<GroupState> {
     let is_over = coordinator.is_some_and(|id| world.is_up(NodeId(id))) && !members.any(|member| world.is_up(member));
     is_over.then_some(GroupState::Dead)
@@ -411,7 +410,8 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     let missing: Vec<Rc<str>> = waits_for.iter().filter_map(client_of).collect();
     let member = |(node, c): &(NodeId, &ConsumerNode)| {
         let view = consumer(world, *node, c, &missing);
-        // A member stands for its partitions until the group drops it, even if it is dead. After that others read them, whatever it still believes.
+        // A member, even a dead one, keeps its partitions until the group removes it. After that they belong to other members, whatever its
+        // own assignment says.
         let is_gone = known.is_some_and(|group| group.session_ends_at(&c.name).is_none());
         if is_gone { ConsumerView { positions: Vec::new(), ..view } } else { view }
     };
@@ -422,7 +422,7 @@ fn group(world: &World, name: &Rc<str>, members: &Members, outside: Vec<Consumer
     GroupView { state, generation: known.map_or(-1, |g| g.generation()), coordinator, members, missing, unread, name: name.clone() }
 }
 
-/// How many records came after the furthest that a group has read or committed.
+/// Counts the records beyond the highest offset that the group has read or committed, over all partitions.
 fn unread(world: &World, coordinator: Option<i32>, group: &str, members: &Members, outside: &[ConsumerView]) -> i64 {
     let known = coordinator.and_then(|id| world.brokers.get(&id)?.groups.describe(group));
     let committed = known.into_iter().flat_map(|group| group.committed).map(|(partition, committed)| (partition, committed.offset));
@@ -477,11 +477,12 @@ fn health(topics: &[TopicView], ledger: &RecordLedger) -> Health {
     }
 }
 
-/// Links from producers to every broker, from consumers to the leaders they read from, between brokers, and every changed one.
+/// The links to draw: from producers to every broker, from consumers to the leaders they read from, between brokers, and every link that
+/// was changed.
 fn links(world: &World, view: &ClusterView) -> Vec<LinkView> {
     // Whether each pair's link was changed.
     let mut pairs: SortedMap<(NodeId, NodeId), bool> = SortedMap::new();
-    // Counted by nodes: a new leader must not make all lines come or go.
+    // The limit depends only on node counts, so that a leader change doesn't make all lines appear or disappear.
     let (brokers, clients) = (view.brokers.len(), view.producers.len() + view.outside.len() + view.consumers().count());
     if brokers * (clients + brokers / 2) <= LINES_UP_TO {
         for (i, broker) in view.brokers.iter().enumerate() {

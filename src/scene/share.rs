@@ -1,4 +1,4 @@
-//! Reads share groups: each member with its partitions, where the group stands in them, and how many records it isn't done with.
+//! Builds the views of share groups: each member with its partitions, the group's start offset in them, and its unacknowledged records.
 
 use super::read::{self, state_of_unknown};
 use super::view::{ConsumerView, GroupView};
@@ -9,7 +9,7 @@ use crate::sim::{NodeId, SortedMap};
 use crate::world::{ShareNode, World};
 use std::rc::Rc;
 
-/// The share groups; members from `outside` come with the names of their groups.
+/// Builds the share group views. `outside` has the external members, each with its group's name.
 pub(super) fn groups(world: &World, outside: Vec<(Rc<str>, ConsumerView)>) -> Vec<Rc<GroupView>> {
     let mut groups: SortedMap<Rc<str>, Vec<ConsumerView>> = SortedMap::new();
     for (node, share) in world.share_consumers().filter(|(node, _)| !world.is_refused(**node)) {
@@ -54,7 +54,7 @@ pub(super) fn member(world: &World, node: NodeId, share: &ShareNode) -> Consumer
     }
 }
 
-/// A partition as its leader hands it out to a group.
+/// The state that the partition's leader keeps for a share group.
 pub(super) fn shared<'a>(world: &'a World, group: &str, partition: &TopicPartition) -> Option<&'a SharePartition> {
     let leader = world.metadata()?.partition(partition)?.leader;
     let partitions = &world.brokers.get(&leader)?.share.partitions;

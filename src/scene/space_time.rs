@@ -1,4 +1,4 @@
-//! A run as a space-time diagram: nodes are lanes, time runs along them, and messages are lines from lane to lane.
+//! A run as a space-time diagram: each node is a lane, time runs along the lanes, and messages are lines from lane to lane.
 
 use super::caption::Caption;
 use super::compose::Kind;
@@ -18,33 +18,33 @@ use crate::world::trace::{Cause, Entry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// Longer silence between the moments of a chain is folded.
+/// Idle periods at least this long between the steps of a causal chain are collapsed.
 const SILENCE: Micros = 25 * MILLISECOND;
-/// What is shown before and after a moment: as long as most messages take.
+/// The time shown before and after each step. Most messages arrive within it.
 const AROUND: Micros = 2 * MILLISECOND;
-/// The most lanes, as long as the chain needs no more.
+/// The maximum number of lanes, unless the causal chain needs more.
 const MOST_LANES: usize = 8;
-/// The most messages besides those of the chain.
+/// The maximum number of messages, not counting those of the causal chain.
 const MOST_LINES: usize = 400;
 
-/// A node.
+/// The lane of one node.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lane {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// When it led the partition.
+    /// The periods in which the node led the partition.
     pub leads: Vec<Leadership>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leadership {
     pub from: Micros,
-    /// `Micros::MAX` as long as it leads.
+    /// `Micros::MAX` if the node is still the leader.
     pub to: Micros,
     pub epoch: i32,
 }
 
-/// A message.
+/// A message, drawn as a line between two lanes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
     pub id: u64,
@@ -53,7 +53,7 @@ pub struct Line {
     pub sent_at: Micros,
     /// When it arrives, or would have arrived.
     pub arrives_at: Micros,
-    /// When it was last seen on its way, or ended.
+    /// When it was last seen in flight, or when it arrived or was lost.
     pub seen_at: Micros,
     pub way: Way,
     pub kind: Kind,
@@ -61,30 +61,30 @@ pub struct Line {
     pub api: &'static str,
     pub is_response: bool,
     pub loads: Vec<RecordSpan>,
-    /// Why its receiver left the records that it brought, if it did.
+    /// Why the receiver ignored the message's records, if it did.
     pub ignored: Option<Ignored>,
-    /// Whether it belongs to the chain.
+    /// Whether it belongs to the causal chain.
     pub is_cause: bool,
 }
 
-/// Why a follower leaves fetched records.
+/// Why a follower ignores fetched records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ignored {
-    /// It leads the partition itself by now.
+    /// It has become the partition's leader in the meantime.
     Leads,
-    /// Its fetch is out of date: it follows another leader by now, or from another offset.
+    /// The fetch is stale: the follower now has another leader or another fetch offset.
     Outdated,
 }
 
 impl Line {
-    /// Where it is between its lanes at an instant: on one of them when it is sent and when it arrives.
+    /// The message's position at `at`, as a fractional lane index between the sender's lane and the receiver's.
     pub fn place(&self, at: Micros) -> f64 {
         let (from, to) = (self.lanes.0 as f64, self.lanes.1 as f64);
         let share = (at - self.sent_at) as f64 / (self.arrives_at - self.sent_at).max(1) as f64;
         from + (to - from) * share.clamp(0.0, 1.0)
     }
 
-    /// When it is on a lane, if that is one of its ends.
+    /// When the message leaves or reaches `lane`; `None` if the lane is neither of its ends.
     fn on(&self, lane: usize) -> Option<Micros> {
         match self.lanes {
             (from, _) if from == lane => Some(self.sent_at),
@@ -94,41 +94,41 @@ impl Line {
     }
 }
 
-/// Where a moment of the chain stands.
+/// The position of a step of the causal chain in the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
     pub lane: usize,
     pub at: Micros,
-    /// The message that brought it about, unless that did something else before.
+    /// The index of the message that caused the step, unless an earlier step already refers to that message.
     pub line: Option<usize>,
 }
 
-/// A record that reached a replica when this led already, so that it was ignored.
+/// A record that was ignored because it reached a replica after that replica had become the leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TooLate {
     pub partition: TopicPartition,
     pub offset: i64,
-    /// When it came.
+    /// When the record arrived.
     pub at: Micros,
     pub leader: NodeId,
-    /// How long it had led.
+    /// How long the replica had already been the leader.
     pub by: Micros,
     /// The client that got an ack for the record.
     pub acknowledged: Option<NodeId>,
 }
 
-/// What is to be shown.
+/// Selects the part of a run that the diagram shows.
 #[derive(Clone, Copy, Debug)]
 pub struct DiagramInput<'a> {
     pub lab: &'a Lab,
-    /// The chain that answers "Why?".
+    /// The causal chain that answers "Why?".
     pub chain: &'a [&'a CauseStep],
-    /// Whose leaders are shown.
+    /// The partition whose leaders are shown.
     pub partition: Option<&'a TopicPartition>,
     pub stretches: &'a [(Micros, Micros)],
-    /// Nodes that have lanes in any case.
+    /// Nodes that always get a lane.
     pub nodes: &'a [NodeId],
-    /// Nothing behind it is shown.
+    /// Nothing after this instant is shown.
     pub end_at: Micros,
 }
 
@@ -137,22 +137,22 @@ pub struct SpaceTime {
     pub lanes: Vec<Lane>,
     /// In the order in which they were sent.
     pub lines: Vec<Line>,
-    /// Those of the chain; a moment without a node has no place.
+    /// The position of each step of the causal chain; `None` for a step without a node.
     pub moments: Vec<Option<Place>>,
     pub too_late: Option<TooLate>,
 }
 
-/// Where an arrow key leads.
+/// A direction for navigating the diagram with the arrow keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Earlier,
     Later,
-    /// To the lane before.
+    /// To the previous lane.
     Up,
     Down,
 }
 
-/// What to show of a chain: its moments with a little around each. Those that are close together share a stretch.
+/// The time ranges to show: each instant with a small margin. Instants that are close together share a range.
 pub fn stretches(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
     instants.sort();
     let mut stretches: Vec<(Micros, Micros)> = Vec::new();
@@ -165,7 +165,7 @@ pub fn stretches(mut instants: Vec<Micros>) -> Vec<(Micros, Micros)> {
     stretches
 }
 
-/// What is worth looking at when nobody says what: the record that was lost last, else the latest one.
+/// The record to show when nothing is selected: the last one lost, or else the last one appended.
 pub fn subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
     let lost = lab.world().ledger.lost().last().map(|(partition, position)| (partition.clone(), position));
     let stored = |entry: &Rc<Entry>| match &entry.fact {
@@ -177,7 +177,8 @@ pub fn subject(lab: &Lab) -> Option<(TopicPartition, OffsetAndEpoch)> {
     lost.or_else(|| lab.facts().latest().find_map(stored))
 }
 
-/// What the diagram turns to when this caption comes up: the visitor's record once it is stored, or a failure and its election.
+/// The subject that the diagram switches to when this caption appears: the user's record once it is appended, or a failure and its
+/// election.
 pub fn subject_of(world: &World, caption: &Caption) -> Option<Question> {
     match caption {
         Caption::Record(Journey { records: Records::Followed(followed), partition, .. }) => {
@@ -207,28 +208,28 @@ fn fact(moment: &CauseStep) -> Option<&Rc<Entry>> {
     if let What::Fact(entry) = &moment.what { Some(entry) } else { None }
 }
 
-/// What is read of a message when it is sent.
+/// The details of a message, captured when it is sent.
 struct Sent {
     api: &'static str,
     is_response: bool,
     payload: Payload,
 }
 
-/// What was seen while the stretches were simulated once more.
+/// The messages, facts and leaders collected while the time ranges are replayed.
 #[derive(Default)]
 struct Seen {
     messages: Vec<Message<Sent>>,
-    /// Who became a leader, and who ignored what.
+    /// The `BecameLeader` and `FetchIgnored` facts.
     facts: Vec<Entry>,
     leaders: BTreeMap<NodeId, Vec<Leadership>>,
-    /// Who led at the last look.
+    /// The nodes that were leaders at the last observation.
     leading: BTreeSet<NodeId>,
 }
 
 impl Seen {
     fn watch(&mut self, asked: &DiagramInput, (from, to): (Micros, Micros)) {
         let mut messages = Messages::default();
-        // Nobody saw who led in the fold before.
+        // The leaders during the preceding collapsed period were not observed.
         self.leading.clear();
         asked.lab.watch(from, to.min(asked.end_at), |world, facts| {
             let read = |flight: &Flight<Request, Response>, request: &Request, response: Option<&Response>| {
@@ -242,7 +243,7 @@ impl Seen {
                 self.look_who_leads(world, partition, world.now.max(from));
             }
         });
-        // What is on its way when the stretch ends is followed to where it arrives, and nothing else.
+        // Follow the messages still in flight at the end of the range until they arrive, and ignore new ones.
         let last = messages.flying().map(|message| message.arrives_at).max().unwrap_or(to).min(asked.end_at);
         if last > to {
             asked.lab.watch(to + 1, last, |world, _| self.messages.extend(messages.look(world, |_, _, _| None)));
@@ -279,7 +280,7 @@ impl Seen {
         }
     }
 
-    /// Those who led at the last look did so until now.
+    /// Extends the leaderships of the last observation until `now`.
     fn still_lead(&mut self, now: Micros) {
         for node in &self.leading {
             if let Some(last) = self.leaders.get_mut(node).and_then(|terms| terms.last_mut()) {
@@ -288,7 +289,7 @@ impl Seen {
         }
     }
 
-    /// The message that led to a fact: both have the same origin.
+    /// The index of the message that caused a fact, matched by their common origin.
     fn brought(&self, entry: &Entry) -> Option<usize> {
         let is_it = |message: &Message<Sent>| {
             (message.to, message.origin, message.way) == (entry.node, entry.origin, Way::Arrived) && message.seen_at <= entry.at
@@ -302,18 +303,18 @@ impl SpaceTime {
     pub fn read(asked: &DiagramInput) -> SpaceTime {
         let (lab, chain) = (asked.lab, asked.chain);
         let mut seen = Seen::default();
-        // After an act in the past, the later ones have yet to come.
+        // After a command in the past, later ranges lie beyond the end of the run.
         let begun = || asked.stretches.iter().filter(|(from, _)| *from <= asked.end_at);
         for stretch in begun() {
             seen.watch(asked, *stretch);
         }
         if let (Some(partition), Some((_, last))) = (asked.partition, begun().next_back()) {
-            // Nobody looks into the last fold, but facts say who led in it.
+            // The last collapsed period is not replayed, so take its leaders from the facts.
             let later: Vec<_> = lab.first_facts(usize::MAX).latest().take_while(|entry| entry.at > *last).collect();
             later.into_iter().rev().filter(|entry| entry.at <= asked.end_at).for_each(|entry| seen.hear_who_leads(entry, partition));
             seen.still_lead(Micros::MAX);
         }
-        // A slow message is seen in two stretches; the later one knows more of it.
+        // A slow message may be seen in two ranges. Keep the later observation, which is more complete.
         seen.messages.reverse();
         seen.messages.sort_by_cached_key(|message| (message.sent_at, message.id));
         seen.messages.dedup_by_key(|message| message.id);
@@ -358,7 +359,7 @@ impl SpaceTime {
         SpaceTime { lanes: nodes.iter().map(lane).collect(), lines, moments, too_late: too_late(chain, &seen.facts) }
     }
 
-    /// From a message on one of its lanes to the next message on that lane, or to the nearest one on another lane.
+    /// Moves a selection `(lane, line)` to the adjacent message on the same lane, or to the nearest message on another lane.
     pub fn step(&self, (lane, line): (usize, usize), to: Step) -> Option<(usize, usize)> {
         let now = (self.lines.get(line)?.on(lane)?, line);
         let on = |lane: usize| self.lines.iter().enumerate().filter_map(move |(at, line)| Some((line.on(lane)?, at)));
@@ -394,7 +395,8 @@ fn line(message: &Message<Sent>, lanes: (usize, usize), ignored: Option<Ignored>
     }
 }
 
-/// Whoever the chain needs, and the partition's replicas; without both, whoever writes, stores and decides. Clients stand above the brokers.
+/// The nodes that get lanes: the `needed` ones and the partition's replicas or, if there are neither, the brokers, the active controller
+/// and the producers. Clients come before servers.
 fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartition>) -> Vec<NodeId> {
     let replicas =
         partition.and_then(|partition| world.metadata()?.partition(partition)).into_iter().flat_map(|registration| &registration.replicas);
@@ -413,7 +415,7 @@ fn lanes(world: &World, needed: BTreeSet<NodeId>, partition: Option<&TopicPartit
     nodes
 }
 
-/// What the chain says of a record that came too late.
+/// Finds a record in the causal chain that was ignored because its receiver had already become the leader.
 fn too_late(chain: &[&CauseStep], facts: &[Entry]) -> Option<TooLate> {
     let told = || chain.iter().filter_map(|moment| fact(moment));
     told().find_map(|ignored| {

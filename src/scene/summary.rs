@@ -1,4 +1,4 @@
-//! What a run did to its clients since one of its commands. It follows the playhead.
+//! Summarizes a run's impact on its clients from a given command up to the playhead.
 
 use super::cursor::Cursor;
 use crate::lab::Lab;
@@ -7,10 +7,10 @@ use crate::world::account::{Account, Report};
 use crate::world::command::Command;
 use std::rc::Rc;
 
-/// Faults that follow one another faster than this belong to one outage.
+/// Faults that are at most this far apart belong to the same outage.
 const PAUSE: Micros = 120 * SECOND;
 
-/// An account of the run since a command.
+/// Incrementally tracks the impact on clients since a command.
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
     since: Option<Rc<Command>>,
@@ -19,12 +19,12 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// How it went from just before a command, by its index, until the playhead.
+    /// Reports the impact on clients from just before the command with this index until the playhead.
     pub fn follow(&mut self, lab: &Lab, command: usize) -> Option<Report> {
         self.account(lab, command).map(|account| account.report(lab.world()))
     }
 
-    /// The account of that time.
+    /// Updates and returns the statistics from just before the command with this index until the playhead.
     pub fn account(&mut self, lab: &Lab, command: usize) -> Option<&Account> {
         let since = &lab.commands().get(command).filter(|_| command < lab.applied())?.command;
         let facts = lab.facts();
@@ -41,7 +41,7 @@ impl Summary {
     }
 }
 
-/// The command that began the latest outage before the playhead, by its index.
+/// The index of the command that started the latest outage before the playhead.
 pub fn outage(lab: &Lab) -> Option<usize> {
     let faults = lab.acts(lab.opening()).rev().skip_while(|(index, _)| *index >= lab.applied());
     let mut began: Option<(usize, Micros)> = None;
@@ -54,7 +54,7 @@ pub fn outage(lab: &Lab) -> Option<usize> {
     began.map(|(index, _)| index)
 }
 
-/// The faults that began an outage together, as commands.
+/// The fault commands that were issued at the same instant as command `first`, joined into one line.
 pub fn faults_at(lab: &Lab, first: usize) -> String {
     let commands = lab.commands().get(first..lab.applied()).unwrap_or_default();
     let at = commands.first().map(|recorded| recorded.when.at);
@@ -63,7 +63,7 @@ pub fn faults_at(lab: &Lab, first: usize) -> String {
     faults.map(|command| command.to_string()).collect::<Vec<_>>().join(" · ")
 }
 
-/// Whether a command breaks something.
+/// Whether a command injects a fault.
 pub fn is_fault(command: &Command) -> bool {
     use Command::{Cut, Disk, Fault, Freeze, Kill, LoseDir, LoseDisk, Pause, PowerLoss, Slow, Stop};
     match command {

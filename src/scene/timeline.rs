@@ -1,9 +1,9 @@
-//! The timeline: a run's notable moments on an axis that gives each of them room and folds the silence between them.
+//! The timeline: a run's notable moments on a non-linear axis that spreads them out and collapses the idle periods between them.
 
-use crate::kafka::protocol::Api;
 use super::cursor::Cursor;
 use super::scaled;
 use crate::kafka::fact::Fact;
+use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::lab::Lab;
 use crate::lab::facts::Facts;
@@ -13,27 +13,28 @@ use crate::world::trace::Entry;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// The width of the timeline, in the units of every x here.
+/// The width of the timeline. All x coordinates in this module use this scale.
 pub const WIDTH: u32 = 10_000;
-/// How much of the width the run may fill; the rest stands for the future.
+/// The width that the run may fill; the rest represents the future.
 const RUN_WIDTH: u32 = 9_000;
-/// A silence at least this long is folded.
+/// Idle periods at least this long are collapsed.
 const FOLD_FROM: Micros = 1_500 * MILLISECOND;
-/// The width of a folded silence.
+/// The width of a collapsed idle period.
 const FOLDED: u32 = 620;
-/// What happened before that is not what somebody has just seen.
+/// Events older than this are not chosen as the start of a replay.
 const RECENT: Micros = 30_000 * MILLISECOND;
-/// How long a record is on its way to its leader, its followers and its readers, as a rule.
+/// The typical time for a record to reach its leader, its followers and its consumers.
 const TRIP: Micros = 100 * MILLISECOND;
 /// With more marks than this, marks that are too close are merged.
 const MARKS: usize = 400;
-/// Batches that programs outside send within this time share a mark, and within a thousandth of the run: some send hundreds a second, for hours.
+/// Batches that external clients send within this time share a mark. The window grows to a thousandth of the run, because some clients send
+/// hundreds of batches per second for hours.
 const TOGETHER: Micros = 100 * MILLISECOND;
 const SHARE: Micros = 1_000;
-/// Notable moments remembered; beyond that the oldest is dropped.
+/// How many marks are kept; beyond that the oldest is dropped.
 const NOTABLE: usize = 20_000;
 
-/// What a mark stands for: `Command` is one that the user gave.
+/// The event that a timeline mark represents. `Command` is a command from the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mark {
     Command {
@@ -41,12 +42,12 @@ pub enum Mark {
     },
     Election,
     Fence,
-    /// Something is missing: an ISR shrank, or a log was truncated.
+    /// An ISR shrank, or a log was truncated.
     Less,
-    /// A broker or a replica is back.
+    /// A broker was unfenced, or a replica rejoined the ISR.
     Back,
     Record {
-        /// `None` for the batches of a program outside.
+        /// `None` for the batches of an external client.
         record: Option<RecordId>,
         acknowledged: bool,
         failed: bool,
@@ -62,12 +63,12 @@ pub struct PlacedMark {
     pub mark: Mark,
 }
 
-/// A span of time on the axis: a rebalance, a broker's downtime or a folded silence.
+/// A span of time on the axis: a rebalance, a broker's downtime or a collapsed idle period.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Interval {
-    /// Its ends on the axis.
+    /// The start and end on the axis.
     pub x: (u32, u32),
-    /// Its ends in time. One that is still open ends where the run does.
+    /// The start and end in time. A span that is still open ends where the run does.
     pub at: (Micros, Micros),
 }
 
@@ -77,7 +78,7 @@ pub struct Timeline {
     pub axis: Axis,
     /// The labels of the ruler.
     pub ticks: Vec<(u32, Micros)>,
-    /// Folded silences.
+    /// The collapsed idle periods.
     pub gaps: Vec<Interval>,
     /// Oldest first.
     pub marks: Vec<PlacedMark>,
@@ -90,8 +91,8 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// Where it is worth beginning to watch again, before an instant: at what a person did or what befell the cluster, unless that was long ago;
-    /// otherwise at a record whose way is over.
+    /// The instant before `now` from which to replay: the latest recent command or cluster event, or else the latest record that has had
+    /// time to complete its trip.
     pub fn last_moment(&self, now: Micros) -> Micros {
         let last = |is_it: &dyn Fn(&PlacedMark) -> bool| self.marks.iter().rfind(|mark| is_it(mark)).map(|mark| mark.at);
         let event = last(&|placed| placed.at < now && placed.at > now - RECENT && !matches!(placed.mark, Mark::Record { .. }));
@@ -106,14 +107,14 @@ impl Timeline {
     }
 }
 
-/// Maps time to x by interpolation between knots, which ascend in both.
+/// Maps time to x by linear interpolation between knots, which ascend in both time and x.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Axis {
     knots: Vec<(Micros, u32)>,
 }
 
 impl Axis {
-    /// From instants with their places, which ascend in both.
+    /// Creates an axis from `(instant, x)` pairs that ascend in both.
     pub fn new(knots: Vec<(Micros, u32)>) -> Axis {
         Axis { knots }
     }
@@ -137,17 +138,18 @@ impl Axis {
     }
 }
 
-/// Stretches of a run that are shown so large that messages can be told apart. All that lies between them is folded.
+/// Time ranges of a run that are magnified enough to distinguish single messages. The time between them is collapsed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CloseUp {
-    /// From when to when, oldest first and apart from each other.
+    /// The start and end of each range, in ascending order and not overlapping.
     pub stretches: Vec<(Micros, Micros)>,
-    /// How much of the width they may fill.
+    /// The width that the ranges may fill.
     pub width: u32,
 }
 
 impl CloseUp {
-    /// One scale for all stretches, so that a steeper line is a faster message. The last fold ends where the run does.
+    /// Builds an axis with the same scale for all ranges, so that a steeper line means a faster message. The last collapsed period ends
+    /// where the run does.
     fn axis(&self, end_at: Micros) -> (Axis, Vec<Interval>) {
         let after = self.stretches.last().map(|(_, to)| (*to, end_at)).filter(|(to, end_at)| to < end_at);
         let folds: Vec<_> = self.stretches.windows(2).map(|pair| (pair[0].1, pair[1].0)).chain(after).collect();
@@ -176,14 +178,14 @@ impl CloseUp {
 /// What a timeline depends on besides the facts.
 #[derive(Clone, Copy, Debug)]
 pub struct TimelineInput<'a> {
-    /// Its playhead decides which records are lost.
+    /// The lab, whose playhead determines which records count as lost.
     pub lab: &'a Lab,
-    /// Only so many of its commands are shown.
+    /// How many of the lab's commands are shown.
     pub commands: usize,
     pub brokers: &'a [i32],
     /// When the run ends.
     pub end_at: Micros,
-    /// Only these stretches of it; `None` for all of it.
+    /// The time ranges to magnify; `None` shows the whole run.
     pub close_up: Option<&'a CloseUp>,
 }
 
@@ -193,7 +195,7 @@ struct Noted {
     mark: Mark,
     /// Where a leader appended the record.
     position: Option<(TopicPartition, OffsetAndEpoch)>,
-    /// Of a program outside: how many batches have no ack.
+    /// For an external client's mark, the number of batches without an ack.
     open: usize,
 }
 
@@ -207,13 +209,13 @@ impl Noted {
     }
 }
 
-/// The notable moments of a run. It follows the run as it grows, and starts over when another run takes its place.
+/// Collects the notable moments of a run as it grows, and resets when the run is rewound or replaced.
 #[derive(Clone, Debug, Default)]
 pub struct Chronicle {
     cursor: Cursor,
     marks: VecDeque<Noted>,
     records: SortedMap<RecordId, usize>,
-    /// The marks of the batches that programs outside have sent to each partition, and have no answer for.
+    /// For each external client and partition, the mark indices of the batches that have no response yet.
     batches: SortedMap<(NodeId, TopicPartition), VecDeque<usize>>,
     dropped: usize,
     rebalances: Vec<(Rc<str>, Micros, Option<Micros>)>,
@@ -221,7 +223,7 @@ pub struct Chronicle {
 }
 
 impl Chronicle {
-    /// Reads the new ones among the facts of a run.
+    /// Reads the facts that are new since the last call.
     pub fn follow(&mut self, facts: Facts) {
         if self.cursor.is_lost(facts) {
             *self = Chronicle::default();
@@ -257,7 +259,7 @@ impl Chronicle {
         self.batches.entry(of).or_default().push_back(self.dropped + self.marks.len() - 1);
     }
 
-    /// The oldest batch without an answer has one; an ack comes with the position of its last record.
+    /// Handles the response to the oldest pending batch. `acked` is the position of its last record, or `None` if it failed.
     fn batch_answered(&mut self, node: NodeId, partition: &TopicPartition, acked: Option<OffsetAndEpoch>) {
         let index = self.batches.get_mut(&(node, partition.clone())).and_then(VecDeque::pop_front);
         let noted = index.and_then(|index| self.marks.get_mut(index.checked_sub(self.dropped)?));

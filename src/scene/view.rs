@@ -16,7 +16,8 @@ pub struct ControllerView {
     pub id: i32,
     pub up: bool,
     pub paused: bool,
-    /// Whether it is the active controller. A deposed leader that has not heard of its successor still has the role `Leader`, but is not active.
+    /// Whether it is the active controller. A deposed leader that doesn't know of its successor yet still has the role `Leader`, but is not
+    /// active.
     pub active: bool,
     pub role: QuorumRole,
     /// The latest quorum epoch it knows.
@@ -60,7 +61,7 @@ pub enum BrokerState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerView {
     pub id: i32,
-    /// `None` if programs outside reached it at a port that nobody knows any more.
+    /// The listener port; `None` if external clients used a port that is no longer known.
     pub port: Option<u16>,
     pub state: BrokerState,
     /// Whether the controller has fenced it, whatever its state.
@@ -93,7 +94,7 @@ pub struct PartitionView {
     pub leader: Option<i32>,
     pub leader_epoch: i32,
     pub partition_epoch: i32,
-    /// Ascending.
+    /// In the order of `replicas`.
     pub isr: Vec<i32>,
     /// In the assigned order: the preferred leader comes first.
     pub replicas: Vec<i32>,
@@ -141,7 +142,7 @@ pub enum Role {
     WasLeader,
     /// Was a follower when its process ended.
     WasFollower,
-    /// Running, but not told its role yet.
+    /// The broker is running but has not received its role yet.
     Unknown,
 }
 
@@ -176,11 +177,11 @@ pub struct CellView {
     pub record: Option<RecordId>,
     pub key: Option<Rc<str>>,
     pub value: Option<Rc<str>>,
-    /// A COMMIT or ABORT marker isn't a record that anybody sent.
+    /// Distinguishes data records from COMMIT and ABORT markers.
     pub kind: BatchKind,
     /// Not committed yet.
     pub pending: bool,
-    /// Sent by hand.
+    /// Whether the user sent it manually.
     pub is_yours: bool,
     pub mark: Option<CellMark>,
 }
@@ -202,9 +203,9 @@ pub struct ReplicaView {
     pub high_watermark: i64,
     /// Leader epochs with their start offsets.
     pub epochs: Vec<(i32, i64)>,
-    /// The offset in the first slot: the same for every replica, except for one that is too far behind to show anything there.
+    /// The offset in the first slot. It is the same for all replicas, except for those that lag behind the whole visible range.
     pub base: i64,
-    /// For such a replica, how many offsets the leader's log is ahead.
+    /// How far the log is behind the leader's, if it lags behind the whole visible range; otherwise 0.
     pub behind: i64,
     /// The records from `base` on, ascending; compaction leaves gaps.
     pub cells: Vec<CellView>,
@@ -219,10 +220,10 @@ impl ReplicaView {
     }
 }
 
-/// What became of a record that a producer sent.
+/// The outcome of a record that a producer sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OutcomeView {
-    /// On its way to the leader; `retried` after a failed attempt.
+    /// In flight to the leader; `retried` after a failed attempt.
     Sent {
         partition: TopicPartition,
         retried: bool,
@@ -236,18 +237,19 @@ pub enum OutcomeView {
         partition: TopicPartition,
         offset: Option<i64>,
     },
-    /// Sent with acks=0: nobody asked for an answer. `offset` is where a leader appended it; `gone` if it is in no leader's log and on no way there.
+    /// Sent with acks=0, so no ack is expected. `offset` is set if a leader appended it; `gone` if it is neither in a leader's log nor in
+    /// flight.
     Unasked {
         partition: TopicPartition,
         offset: Option<i64>,
         gone: bool,
     },
-    /// Given up, with Kafka's name for the error.
+    /// The producer gave up; `error` is Kafka's name for the error.
     Failed {
         partition: Option<TopicPartition>,
         error: Rc<str>,
     },
-    /// The connection ended before there was an answer, and the client has no name for that.
+    /// The connection closed before a response arrived, and the client library has no known error name for that.
     Unanswered {
         partition: TopicPartition,
     },
@@ -264,7 +266,7 @@ pub enum OutcomeView {
 }
 
 impl OutcomeView {
-    /// The partition that it is about, if one was chosen.
+    /// The record's partition, if one was chosen.
     pub fn partition(&self) -> Option<&TopicPartition> {
         match self {
             OutcomeView::Sent { partition, .. }
@@ -295,9 +297,9 @@ pub struct ProducerView {
     pub acks: Rc<str>,
     /// How it hashes keys.
     pub key_hash: KeyHash,
-    /// Its partitioner takes turns, and ignores keys.
+    /// Whether it uses the round-robin partitioner, which ignores keys.
     pub is_round_robin: bool,
-    /// Only a producer with a `transactional.id` has one.
+    /// `None` unless the producer has a `transactional.id`.
     pub transaction: Option<TransactionStatus>,
     pub up: bool,
     pub paused: bool,
@@ -308,10 +310,10 @@ pub struct ProducerView {
     pub rate: Option<RateView>,
 }
 
-/// What became of the latest write of a program outside to a partition.
+/// The outcome of an external client's latest write to a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteView {
-    /// Its last record, if a leader has stored it.
+    /// The position of the write's last record, if a leader has appended it.
     pub position: Option<OffsetAndEpoch>,
     pub outcome: OutcomeView,
 }
@@ -322,37 +324,37 @@ impl WriteView {
     }
 }
 
-/// What is known of the acks of a program outside.
+/// The ack status of an external client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AckView {
-    /// It got none, and waits for none.
+    /// The client has received no ack, and none is overdue.
     None,
-    /// The last one came so long ago.
+    /// The time since the last ack.
     Last(Micros),
-    /// It has waited for so long, and got none at all.
+    /// How long the client has been waiting without receiving any ack.
     Missing(Micros),
 }
 
-/// A program outside of the simulation, drawn as a card on the left: it writes, or neither writes nor reads.
+/// An external client that produces, or that neither produces nor consumes, drawn as a card on the left.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutsideView {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// `None` if it doesn't say.
+    /// The client library; `None` if the client doesn't report it.
     pub library: Option<Library>,
     pub up: bool,
     pub paused: bool,
     pub ack: AckView,
-    /// The partitions that it writes to, trouble first.
+    /// The latest write to each partition, problems first.
     pub writes: Vec<WriteView>,
 }
 
-/// What a program outside got in place of an answer.
+/// How an external client's request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoAnswer {
-    /// An error, as the program's own log names it.
+    /// An error, under the name that the client's own log uses.
     Error(Rc<str>),
-    /// The connection ended, and the log has no known name for that.
+    /// The connection closed, and the client library has no known error name for that.
     Ended,
 }
 
@@ -364,7 +366,7 @@ pub struct PositionView {
     pub next: Option<i64>,
     /// Records between `next` and the partition's high watermark.
     pub lag: i64,
-    /// What its last fetch got instead of records; known only of programs outside.
+    /// Why the last fetch failed, if it did. Known only for external clients.
     pub failed: Option<NoAnswer>,
 }
 
@@ -373,11 +375,11 @@ pub struct PositionView {
 pub struct ConsumerView {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// Whether it is a program outside of the simulation, of which only requests are known.
+    /// Whether it is an external client, of which only the requests are known.
     pub is_outside: bool,
-    /// How many members of its group it stands for: programs outside can share a client id.
+    /// How many group members this card represents: external clients can share a client id.
     pub members: usize,
-    /// Its library, if it is one and says so.
+    /// The client library, if this is an external client that reports it.
     pub library: Option<Library>,
     pub up: bool,
     pub paused: bool,
@@ -387,7 +389,7 @@ pub struct ConsumerView {
     pub missing: bool,
     pub positions: Vec<PositionView>,
     pub received: u64,
-    /// How many records of a share group wait for its explicit answer.
+    /// How many share group records are waiting for this consumer's explicit acknowledgement.
     pub unanswered: usize,
 }
 
@@ -402,7 +404,7 @@ pub struct GroupView {
     pub members: Vec<ConsumerView>,
     /// The members a rebalance is waiting for.
     pub missing: Vec<Rc<str>>,
-    /// Records after the furthest that an empty group has read: nobody reads them.
+    /// For an empty group, the number of records beyond the highest offset that it has read; otherwise 0.
     pub unread: i64,
 }
 
@@ -441,7 +443,7 @@ pub enum Counter {
     UnderReplicated,
     Offline,
     UnderMinIsr,
-    /// The only one that counts records rather than partitions.
+    /// The only counter that counts records rather than partitions.
     LostAfterAck,
 }
 
@@ -466,7 +468,7 @@ pub struct Health {
     pub lost_after_ack: usize,
 }
 
-/// Everything on the stage that does not fly.
+/// Everything on the stage except the messages in flight.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterView {
     pub controllers: Vec<ControllerView>,
@@ -474,9 +476,9 @@ pub struct ClusterView {
     /// Without internal topics.
     pub topics: Vec<TopicView>,
     pub producers: Vec<Rc<ProducerView>>,
-    /// Programs outside of the simulation that write, or do nothing yet.
+    /// External clients that produce, or that do nothing yet.
     pub outside: Vec<Rc<OutsideView>>,
-    /// How many more of them there are.
+    /// The number of further external clients that didn't fit into `outside`.
     pub more_outside: usize,
     /// In the order their first members were created.
     pub groups: Vec<Rc<GroupView>>,
@@ -520,7 +522,7 @@ impl ClusterView {
         self.producers.iter().find(|p| p.node == node)
     }
 
-    /// A program outside of the simulation by its card on the left.
+    /// Looks up an external client among those with a card on the left.
     pub fn outside(&self, node: NodeId) -> Option<&Rc<OutsideView>> {
         self.outside.iter().find(|outside| outside.node == node)
     }
@@ -531,7 +533,7 @@ impl ClusterView {
         producer.or_else(|| self.outside(node).map(|outside| &outside.name)).or_else(|| self.consumer(node).map(|consumer| &consumer.name))
     }
 
-    /// Whether there are programs outside of the simulation.
+    /// Whether any external client is shown.
     pub fn has_outside(&self) -> bool {
         !self.outside.is_empty() || self.consumers().any(|consumer| consumer.is_outside)
     }

@@ -1,4 +1,4 @@
-//! Answers "Why not?": what something is waiting for, and when a timer will end the wait.
+//! Answers "Why not?": what a partition, producer or consumer is waiting for, and when a timer will end the wait.
 
 use super::view::{ClusterView, ConsumerView, GroupView, PartitionView};
 use crate::kafka::clients::consumer::{Consumer, MemberState};
@@ -10,54 +10,56 @@ use crate::world::{ClientNode, World, Write};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+/// The reason why a partition, producer or consumer is not making progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Waiting {
-    /// The high watermark: for followers to fetch from `offset`, or to be removed from the ISR, perhaps at `until`.
+    /// The high watermark is waiting for `followers` to fetch beyond `offset`, or to be removed from the ISR, which may happen at `until`.
     Followers { partition: TopicPartition, followers: Vec<i32>, offset: i64, until: Option<Micros> },
-    /// The high watermark: for the leader to hear that the controller has taken `gone` out of the ISR.
+    /// The high watermark is waiting for the leader to learn that the controller has removed `gone` from the ISR.
     IsrNews { partition: TopicPartition, leader: i32, gone: Vec<i32> },
-    /// The high watermark: for enough replicas in the ISR.
+    /// The high watermark can't advance because the ISR is smaller than `min.insync.replicas`.
     MinIsr { partition: TopicPartition, isr: usize, min: i32 },
-    /// A partition without a leader: for one of these to be unfenced. With ISR and ELR empty that is only its last known leader. Of the
-    /// acknowledged records, so many are in none of their logs.
+    /// A leaderless partition is waiting for one of `eligible` to be unfenced. If ISR and ELR are empty, only the last known leader is
+    /// eligible. `at_stake` counts the acknowledged records that no eligible replica has.
     Leader { partition: TopicPartition, eligible: Vec<i32>, is_last_known: bool, at_stake: usize },
-    /// A partition whose leader is silent: for the end of the leader's session.
+    /// The partition's leader is down or paused, and the partition is waiting for the leader's session to expire.
     Session { partition: TopicPartition, leader: i32, until: Option<Micros> },
-    /// A reassignment: for these replicas to join the ISR.
+    /// A reassignment is waiting for the replicas in `adding` to join the ISR.
     Copies { partition: TopicPartition, adding: Vec<i32> },
-    /// A write with acks=all: for enough replicas in the ISR.
+    /// A write with acks=all is refused until the ISR has enough replicas.
     Refused { partition: TopicPartition, isr: usize, min: i32 },
-    /// A write: for a link between its producer and the leader.
+    /// A write is blocked because the link between its producer and the leader is cut.
     Link { partition: TopicPartition, producer: Rc<str>, leader: i32 },
-    /// A write: for TCP to send again what was lost between its producer and the leader. It arrives at `until`.
+    /// A write is waiting for TCP to retransmit a packet lost between its producer and the leader. The packet arrives at `until`.
     Resent { partition: TopicPartition, producer: Rc<str>, leader: i32, until: Micros },
-    /// A write: for its producer to learn that `former` no longer leads.
+    /// A write is waiting for its producer to learn that `former` is no longer the leader.
     Metadata { partition: TopicPartition, producer: Rc<str>, former: i32 },
-    /// A producer: for a response, within this time after sending.
+    /// A producer is waiting for a response, for at most `timeout` (`delivery.timeout.ms`).
     Answer { partition: TopicPartition, timeout: Micros },
-    /// A consumer: for its application to call `poll()`. Without that it leaves its group at `until`.
+    /// A consumer is waiting for its application to call `poll()`. Otherwise it leaves its group at `until`.
     Poll { until: Option<Micros> },
-    /// A consumer: for its application, which works on its records until then.
+    /// A consumer's application is processing records until `until`.
     Work { until: Micros },
-    /// A consumer: for an answer of a machine that has lost power, until the request times out.
+    /// A consumer is waiting for a response from a machine that has lost power, until the request times out.
     Timeout { broker: i32, until: Micros },
-    /// A dead or paused consumer, which its group still counts on: for the end of its session.
+    /// A dead or paused consumer keeps its partitions until its session expires.
     MemberSession { group: Rc<str>, partitions: Vec<TopicPartition>, until: Micros },
-    /// A consumer: for its group's rebalance, which waits for these members.
+    /// A consumer is waiting for its group's rebalance, which is waiting for the members in `missing`.
     Rebalance { group: Rc<str>, missing: Vec<Rc<str>> },
-    /// A consumer: for partitions that these members haven't given up yet (KIP-848).
+    /// A consumer is waiting for partitions that `holders` have not revoked yet (KIP-848).
     Release { group: Rc<str>, holders: Vec<Rc<str>> },
-    /// A consumer that its group refuses, because the group is for share consumers, or for others than these.
+    /// The group rejects the consumer because their types differ; `is_share` if the group is a share group.
     GroupType { group: Rc<str>, is_share: bool },
-    /// A consumer: for its group's coordinator.
+    /// A consumer is waiting for its group's coordinator.
     Coordinator { group: Rc<str> },
     /// A consumer without partitions, because other members have them all.
     Assignment { group: Rc<str> },
-    /// A consumer without partitions: for its group to hear of new ones, which nobody reads yet. Members ask `every` so often.
+    /// A consumer without partitions is waiting for its group to discover new partitions. `every` is the members' metadata refresh
+    /// interval.
     NewPartitions { group: Rc<str>, partitions: Vec<TopicPartition>, every: Micros },
-    /// A consumer: for a topic that it subscribes to.
+    /// A consumer is waiting for a subscribed topic to be created.
     Topic,
-    /// A consumer with `read_committed`: for the end of a transaction, which is aborted at `until` if nobody ends it.
+    /// A `read_committed` consumer is waiting for an open transaction to end. The transaction times out at `until`.
     Transaction { partition: TopicPartition, id: Option<Rc<str>>, until: Option<Micros> },
     /// A consumer that has read every committed record.
     Records,
@@ -135,7 +137,7 @@ pub fn producer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
     partitions.into_iter().flat_map(|partition| write(world, view, node, partition)).collect()
 }
 
-/// What a record waits for that a producer sent.
+/// What a sent record is waiting for.
 pub fn record(world: &World, view: &ClusterView, id: RecordId) -> Vec<Waiting> {
     let node = NodeId(id.producer);
     let sent = world.ledger.sends(node).find(|sent| sent.record == id && !sent.is_answered());
@@ -167,12 +169,12 @@ fn write(world: &World, view: &ClusterView, node: NodeId, of: &TopicPartition) -
     waits
 }
 
-/// What a program outside of the simulation waits for, as far as the cluster knows.
+/// What an external client is waiting for, as far as the cluster knows.
 pub fn outside(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
     writes(world, view, node).into_iter().chain(consumer(world, view, node)).collect()
 }
 
-/// What keeps its acks.
+/// What delays an external client's acks.
 pub(super) fn writes(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting> {
     let Some(client) = world.outside_client(node) else { return Vec::new() };
     let waits = client.writes.iter().filter(|(_, write)| write.waits_since.is_some());
@@ -204,7 +206,7 @@ fn awaits_release(world: &World, group: &GroupView, client: &Rc<str>) -> bool {
     known.members().iter().any(|(id, member)| member.metadata().client_id == *client && known.waits_for_others(id))
 }
 
-/// The partitions of the topics that a consumer subscribes to. Of a program outside they are not known.
+/// The partitions of the topics that a consumer subscribes to. Empty for an external client, whose subscription is unknown.
 fn subscribed(world: &World, consumer: NodeId) -> Vec<TopicPartition> {
     let topics = match world.clients.get(&consumer) {
         Some(ClientNode::Share(share)) => &share.topics[..],
@@ -216,7 +218,8 @@ fn subscribed(world: &World, consumer: NodeId) -> Vec<TopicPartition> {
     topics.iter().flat_map(|topic| world.partitions(topic)).collect()
 }
 
-/// Whether a member of a classic group has not received its assignment yet. The coordinator calls the group stable when it sends them.
+/// Whether a member of a classic group has not received its assignment yet. The coordinator already marks the group stable when it sends
+/// the assignments.
 fn awaits_assignment(world: &World, member: &ConsumerView) -> bool {
     let membership = world.consumer(member.node).and_then(|consumer| consumer.client.membership());
     member.up && membership.is_some_and(|membership| membership.state == MemberState::CompletingRebalance)
@@ -247,7 +250,7 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
     if let Some(group) = group.filter(|group| awaits_release(world, group, &consumer.name)) {
         return vec![Waiting::Release { group: group.name.clone(), holders: group.missing.clone() }];
     }
-    // Before it has joined, nobody knows what it wants.
+    // An external client's subscription is unknown until it has joined.
     if world.outside_client(node).is_some_and(|client| client.members.is_empty()) && consumer.positions.is_empty() {
         return Vec::new();
     }
@@ -298,7 +301,7 @@ pub fn consumer(world: &World, view: &ClusterView, node: NodeId) -> Vec<Waiting>
     if stuck.is_empty() { vec![Waiting::Records] } else { stuck }
 }
 
-/// The end of the session of a member that says nothing any more. Until then its partitions are nobody else's.
+/// The wait for a dead or paused member's session to expire. Until then its partitions are not reassigned.
 fn member_session(world: &World, consumer: &ConsumerView) -> Option<Waiting> {
     let client = world.clients.get(&consumer.node)?;
     let group = client.group()?.clone();

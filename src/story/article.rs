@@ -1,4 +1,5 @@
-//! Reads a story's Markdown into chapters of HTML and checked figures. Only the build does this, so browsers get no Markdown parser.
+//! Parses a story's Markdown into chapters of HTML and validated figures. This runs only at build time, so the browser needs no Markdown
+//! parser.
 
 use super::{Figure, StoryError};
 use crate::question::Words;
@@ -8,14 +9,14 @@ use std::rc::Rc;
 
 /// The roles whose colour a bold term can take, as the front matter names them.
 const ROLES: [&str; 5] = ["record", "leader", "follower", "consumer", "controller"];
-/// What `lab:` links can open in the lab.
+/// The valid targets of `lab:` links.
 const DOORS: [&str; 4] = ["questions", "search", "application", ""];
 
 /// A story in one language.
 #[derive(Clone, Debug)]
 pub struct Article {
     pub lang: Lang,
-    /// For the browser's tab and for previews.
+    /// The title for the browser's tab and for link previews.
     pub title: String,
     pub description: String,
     /// The text of the link from the first screen to the rest.
@@ -43,32 +44,32 @@ pub enum Block {
     Doors(Vec<Door>),
 }
 
-/// A figure with its words in one language.
+/// A figure with its wording in one language.
 #[derive(Clone, Debug)]
 pub struct WordedFigure {
     pub figure: Rc<Figure>,
     pub words: Rc<Words>,
-    /// The text that the words were parsed from.
+    /// The text from which `words` was parsed.
     pub source: String,
 }
 
 /// A link into the lab, drawn as a card.
 #[derive(Clone, Debug)]
 pub struct Door {
-    /// What follows `lab:`.
+    /// The part of the link after `lab:`.
     pub opens: String,
     pub title: String,
     pub text: String,
 }
 
-/// The events of a top-level block, and its first line.
+/// The first line number of a top-level Markdown block, and its parser events.
 type Events<'a> = (usize, Vec<Event<'a>>);
 
 impl Article {
     /// Parses `en.md` or `ko.md`, and runs the checks of its figures. `read` returns the text of another file of the story by its name.
     ///
     /// # Errors
-    /// Names the file and line of the first mistake.
+    /// Returns the file and line of the first error.
     pub fn parse(lang: Lang, markdown: &str, read: &dyn Fn(&str) -> Option<String>) -> Result<Article, StoryError> {
         let mut reader = Reader { lang, file: format!("{}.md", lang.tag()), read, front_matter: Vec::new(), names: Vec::new() };
         let mut blocks = blocks(markdown).into_iter();
@@ -125,7 +126,7 @@ struct Reader<'a> {
     file: String,
     read: &'a dyn Fn(&str) -> Option<String>,
     front_matter: Vec<(String, String)>,
-    /// The figures so far.
+    /// The names of the figures parsed so far.
     names: Vec<String>,
 }
 

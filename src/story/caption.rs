@@ -1,4 +1,4 @@
-//! What a figure's caption can be about, and how it is put into a story's words.
+//! The situations that a figure's caption can describe, and how a caption is filled in from a story's wording.
 
 use crate::kafka::record::RecordId;
 use crate::question::Words;
@@ -6,40 +6,40 @@ use crate::text::{Rich, fill};
 use std::rc::Rc;
 use strum::{EnumIter, IntoStaticStr};
 
-/// Something that a figure recognises in its run. It is told if the story has words under its name, in lower case.
+/// A situation that a figure detects in its run. It gets a caption if the story has a text under the variant's name in lower case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum Moment {
-    // ---- the way of the visitor's record; each is told while the record travels towards it
-    /// The producer has chosen its partition.
+    // ---- the steps of the user's record; each is captioned while the record travels towards it
+    /// The producer has chosen the record's partition.
     Sent,
-    /// The leader appends it.
+    /// The leader appends the record.
     Appended,
-    /// Every follower that is not fenced fetches it.
+    /// Every follower that is not fenced fetches the record.
     Copied,
-    /// The high watermark passes it.
+    /// The high watermark passes the record.
     Committed,
-    /// The producer has its ack, and every consumer of the partition has read it.
+    /// The producer has its ack, and every consumer of the partition has read the record.
     Delivered,
-    /// The producer gives it up.
+    /// The producer gives up on the record.
     Failed,
 
     // ---- where the records of one press were stored, if there were several
-    /// All in one partition.
+    /// All records are in one partition.
     Together,
-    /// Each in another partition.
+    /// Each record is in a different partition.
     Apart,
-    /// Neither of these.
+    /// Some records share a partition, but not all.
     Split,
 
-    // ---- what holds the record up
-    /// The producer has yet to reach its leader. This is only told where there would be no caption otherwise.
+    // ---- why the record is delayed
+    /// The producer has not reached the leader yet. Only shown if there would be no caption otherwise.
     Searching,
-    /// It needs a broker that is off.
+    /// The record needs a broker that is off.
     Waiting,
-    /// It needs a broker that is starting.
+    /// The record needs a broker that is starting.
     Delayed,
-    /// Its partition has fewer replicas in sync than `min.insync.replicas`, because a broker is off.
+    /// The record's partition has fewer in-sync replicas than `min.insync.replicas`, because a broker is off.
     Refused,
 
     // ---- brokers
@@ -66,7 +66,7 @@ impl Moment {
         self.into()
     }
 
-    /// The placeholders that its words may use.
+    /// The placeholders that the trigger's text may use.
     pub(super) fn placeholders(self) -> &'static [&'static str] {
         use Moment::*;
         match self {
@@ -89,28 +89,28 @@ pub struct Subject {
     pub key: Option<Rc<str>>,
     pub partition: Option<i32>,
     pub offset: Option<i64>,
-    /// For a record that travels, its partition's leader.
+    /// For a record in flight, its partition's leader.
     pub broker: Option<i32>,
 }
 
-/// What the caption of a figure says, in no particular language.
+/// The content of a figure's caption, independent of language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caption {
-    /// The words of this key: `start`, `why`, or one that the scenario gives with `say`.
+    /// The text under this key: `start`, `why`, or a key given by `say` in the scenario.
     Said(String),
     /// The question of an `ask`.
     Ask,
     Moment(Moment, Subject),
-    /// The story has no words for the present state.
+    /// The story has no text for the current state.
     Blank,
 }
 
-/// A caption in words: the first sentence, and the rest.
+/// A caption's text, split into its first sentence and the rest.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sentences(pub Rich, pub Rich);
 
 impl Caption {
-    /// Its words, those under `KEY.CHOICE` before those under `KEY`; empty if there are none.
+    /// Looks up the caption's text, preferring `KEY.CHOICE` to `KEY`, and fills in its placeholders. Empty if there is no text.
     pub fn sentences(&self, words: &Words, choice: &str) -> Sentences {
         let key = match self {
             Caption::Said(key) => key,
@@ -135,12 +135,12 @@ pub(super) fn lookup(words: &Words, key: &str, choice: &str) -> Option<Rich> {
 }
 
 impl Sentences {
-    /// Splits a text with `**` and backticks behind its first sentence.
+    /// Splits a text with `**` and backtick markup after its first sentence.
     pub fn split(text: &str) -> Sentences {
         let text = text.replace('\'', "’");
         let is_end = |at: &usize| {
             let (before, after) = text.split_at(*at);
-            // In Korean a sentence goes on behind a quoted question.
+            // In Korean a sentence continues after a quoted question.
             let ends_quote =
                 before.ends_with(".”") || before.ends_with("?”") && after.trim_start().starts_with(|c: char| c.is_ascii_uppercase());
             (before.ends_with(['.', '?', '!']) || ends_quote) && before.matches("**").count() % 2 == 0
@@ -149,7 +149,7 @@ impl Sentences {
         Sentences(fill(&text[..end], &[]), fill(text[end..].trim_start(), &[]))
     }
 
-    /// Both as one text.
+    /// Both parts as one text.
     pub fn joined(&self) -> Rich {
         Rich::sentences([self.0.clone(), self.1.clone()])
     }

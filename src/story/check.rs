@@ -1,4 +1,5 @@
-//! Checks a figure when its story is built: its words fit its scenario, it can be drawn, and its runs end as its `check` lines say.
+//! Validates a figure when its story is built: its wording matches its scenario, it is small enough to draw, and its runs end as its
+//! `check` lines expect.
 
 use super::StoryError;
 use super::caption::{Moment, Sentences};
@@ -14,7 +15,7 @@ use crate::world::script::answer_matches;
 use std::rc::Rc;
 use strum::IntoEnumIterator;
 
-/// How much fits into a figure on a phone.
+/// This and the following limits are what fits into a figure on a phone.
 const MAX_BROKERS: usize = 5;
 const MAX_PARTITIONS: usize = 4;
 const MAX_CONSUMERS: usize = 3;
@@ -23,7 +24,7 @@ const MAX_KEYS: usize = 4;
 /// The captions of a figure's first `check`, which readers without JavaScript get in place of its controls.
 ///
 /// # Errors
-/// Names the line of a press that does not work.
+/// Returns the line of a `check` with a press that fails.
 pub fn transcript(start: &Playback) -> Result<Vec<Sentences>, StoryError> {
     let Some(check) = start.figure().checks.first() else { return Ok(Vec::new()) };
     let mut captions = play(start, check)?.1;
@@ -33,10 +34,10 @@ pub fn transcript(start: &Playback) -> Result<Vec<Sentences>, StoryError> {
 }
 
 impl Figure {
-    /// Checks the figure with its words, which begin below line `line` of `file`.
+    /// Validates the figure and its wording, which starts below line `line` of `file`.
     ///
     /// # Errors
-    /// Names the file and line of the first mistake.
+    /// Returns the file and line of the first error.
     pub fn check(self: &Rc<Figure>, words: &Rc<Words>, lang: Lang, file: &str, line: usize) -> Result<(), StoryError> {
         self.check_words(words).map_err(|(at, why)| StoryError::new(file, at.unwrap_or(line), why))?;
         for choice in 0..self.variants.len() {
@@ -80,7 +81,7 @@ impl Figure {
         }
     }
 
-    /// An error has the line of the words that are wrong, or none if words are missing.
+    /// Checks the wording. The error has the line of the faulty text, or `None` if a text is missing.
     fn check_words(&self, words: &Words) -> Result<(), (Option<usize>, String)> {
         let mut needed = vec!["start".to_owned()];
         let mut optional = Vec::new();
@@ -129,7 +130,7 @@ impl Figure {
     }
 }
 
-/// Makes the presses of a check, each when the one before has been shown. Returns the end, and the captions on the way.
+/// Performs a check's presses, playing each to its end before the next. Returns the final playback and the captions shown.
 fn play(start: &Playback, check: &Check) -> Result<(Playback, Vec<Sentences>), StoryError> {
     let (mut playback, mut captions) = (start.clone(), Vec::new());
     let figure = start.figure();

@@ -1,22 +1,22 @@
-//! Parses the file of a figure: a scenario that sets the cluster up, the controls, and checks.
+//! Parses a figure's file: the scenario that sets up the cluster, the controls, and the checks.
 
-use crate::world::error::{ScenarioError};
 use super::StoryError;
 use crate::question::scenario::{self, Goal, Mark, Scenario};
 use crate::world::command::Command;
+use crate::world::error::ScenarioError;
 use crate::world::script::{ANSWER, Script};
 use strum::{EnumString, VariantNames};
 
-/// What a figure draws in addition to clients, brokers and logs.
+/// An optional element that a figure draws in addition to clients, brokers and logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, VariantNames)]
 #[strum(serialize_all = "lowercase")]
 pub enum Detail {
-    /// The keys of as many records as fit, instead of the newest record's alone.
+    /// The keys of as many records as fit, instead of only the newest record's key.
     Keys,
     Offsets,
     /// The first consumer's position.
     Bookmark,
-    /// How the chosen key gives a partition.
+    /// How the chosen key is hashed to a partition.
     Hash,
     /// The controller, from the first failure on.
     Controller,
@@ -24,24 +24,24 @@ pub enum Detail {
     Heartbeats,
 }
 
-/// A button and what it does.
+/// A button of a figure, with the commands that it runs.
 #[derive(Clone, Debug)]
 pub struct Action {
     /// The key of its label.
     pub key: String,
-    /// Steps are offered once each, in order; other buttons always.
+    /// Whether it is a step. Steps are offered once each, in order; other buttons are always available.
     pub is_step: bool,
     pub(super) scenario: Scenario,
 }
 
-/// A figure with one of its choices filled in.
+/// A figure's setup and actions with one choice substituted for `{…}`.
 #[derive(Clone, Debug)]
 pub(super) struct Variant {
     pub(super) setup: Script,
     pub(super) actions: Vec<Action>,
 }
 
-/// After these presses, a command has to give a certain answer.
+/// A build-time test of a figure: after `presses`, `command` must return `answer`.
 #[derive(Clone, Debug)]
 pub(super) struct Check {
     pub(super) line: usize,
@@ -54,30 +54,30 @@ pub(super) struct Check {
 #[derive(Clone, Debug)]
 pub struct Figure {
     pub name: String,
-    /// The text that it was parsed from.
+    /// The text from which the figure was parsed.
     pub source: String,
     pub details: Vec<Detail>,
     /// Whether each caption waits for "Next".
     pub holds: bool,
-    /// The brokers that have a switch.
+    /// The brokers that have a power switch.
     pub switches: Vec<i32>,
     pub(super) switch_line: usize,
     /// The names of the values in `{…}`; empty if there is no choice.
     pub choices: Vec<String>,
-    /// The index of the value that is chosen at first.
+    /// The index of the initially selected value.
     pub first_choice: usize,
-    /// Whether the choice is part of the set-up, so that another one starts the figure anew. Otherwise it is the key to send.
+    /// Whether the choice is part of the setup, so that changing it restarts the figure. Otherwise it selects the key to send.
     pub choice_restarts: bool,
-    /// One for each choice, and at least one.
+    /// One variant per choice, and at least one.
     pub(super) variants: Vec<Variant>,
     pub(super) checks: Vec<Check>,
 }
 
-/// The lines of a figure's file, sorted by what they belong to. Each text keeps its line numbers, by blank lines.
+/// A figure's file split into setup and actions. Each text is padded with blank lines to preserve line numbers.
 #[derive(Default)]
 struct Sections {
     setup: String,
-    /// The line, the key, whether it is a step, and the commands.
+    /// Each action's line number, key, whether it is a step, and commands.
     actions: Vec<(usize, String, bool, String)>,
 }
 
@@ -85,7 +85,7 @@ impl Figure {
     /// Parses the text of the file `NAME.txt`.
     ///
     /// # Errors
-    /// Names the first line that can't be parsed. Nothing is run.
+    /// Returns the first line that can't be parsed. No commands are run.
     pub fn parse(name: &str, source: &str) -> Result<Figure, StoryError> {
         let file = format!("{name}.txt");
         let axes = scenario::axes(source).map_err(StoryError::in_file(&file))?;
@@ -110,7 +110,8 @@ impl Figure {
         figure.choice_restarts = sections.setup.lines().any(|line| !line.starts_with('#') && line.contains('{'));
         for choice in 0..figure.choices.len().max(1) {
             let chosen = |text: &str| scenario::with(text, &axes, [choice, 0]);
-            let setup = Script::parse(&chosen(&sections.setup)).map_err(|ScenarioError { line, cause: error }| figure.error(line, error.to_string()))?;
+            let setup = Script::parse(&chosen(&sections.setup))
+                .map_err(|ScenarioError { line, cause: error }| figure.error(line, error.to_string()))?;
             let action = |(line, key, is_step, text): &(usize, String, bool, String)| {
                 let scenario = Scenario::parse_part(&chosen(text)).map_err(StoryError::in_file(&file))?;
                 if let Some((line, _)) = scenario.marks.iter().find(|(_, mark)| matches!(mark, Mark::Show(_) | Mark::Twin(_))) {
@@ -136,7 +137,7 @@ impl Figure {
         &self.variants[0].actions
     }
 
-    /// The index of the button that stands on the producer: the first one that sends.
+    /// The index of the button that is drawn on the producer: the first non-step button that sends records.
     pub fn send_button(&self) -> Option<usize> {
         let sends = |action: &Action| action.scenario.script.steps.iter().any(|step| sent_by(&step.command).is_some());
         self.actions().iter().position(|action| !action.is_step && sends(action))
@@ -146,7 +147,7 @@ impl Figure {
         StoryError::new(&format!("{}.txt", self.name), line, why)
     }
 
-    /// Takes in the lines that only figures know, and returns the others.
+    /// Stores the figure directives in `self`, and returns the setup and action texts.
     fn read_lines(&mut self, source: &str) -> Result<Sections, StoryError> {
         let mut sections = Sections::default();
         let mut lines = (1..).zip(source.lines()).peekable();
@@ -198,7 +199,7 @@ impl Figure {
 }
 
 impl Action {
-    /// The answers that it offers, if it asks a question.
+    /// The answer options, if the action asks a question.
     pub fn options(&self) -> &[String] {
         &self.scenario.options
     }
@@ -208,7 +209,7 @@ impl Action {
     }
 }
 
-/// What a command sends, if anything.
+/// The records that a command sends, if any.
 pub(super) fn sent_by(command: &Command) -> Option<&crate::world::command::Send> {
     match command {
         Command::Send { send, .. } | Command::Produce { send, .. } => Some(send),

@@ -1,4 +1,4 @@
-//! Runs a fork of a figure's run, to learn which [`Moment`]s will occur if the visitor does nothing more.
+//! Runs a fork of a figure's run to find out which [`CaptionTrigger`]s will occur if the user does nothing more.
 
 use super::caption::{Moment, Subject};
 use crate::kafka::broker::BrokerState;
@@ -13,45 +13,45 @@ use crate::world::trace::Entry;
 use std::ops::Range;
 use std::rc::Rc;
 
-/// The fork gives up when nothing has happened for this long. A broker's session takes 9 s to expire.
+/// The fork stops when nothing has happened for this long. A broker's session takes 9 s to expire.
 const HORIZON: Micros = 15 * SECOND;
 
-/// What the visitor did last, which decides what the captions are about.
+/// The user's latest actions, which determine what the captions are about.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Focus {
     /// The records of the last press that sent any.
     pub(super) records: Vec<RecordId>,
-    /// The key of the last of them.
+    /// The key of the last of those records.
     pub(super) key: Option<Rc<str>>,
     /// The broker that was switched last.
     pub(super) broker: Option<i32>,
-    /// Whether the last press sent nothing. The record is then told again only after the cluster has reacted to that press.
+    /// Whether the last press sent no records. The older record then gets captions again only after the cluster has reacted to that press.
     pub(super) is_record_older: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Event {
-    /// The record has come this far.
+    /// The record has reached this step.
     Arrival(Moment, Subject),
     /// Something has happened, and stays true.
     Change(Moment, Subject),
     /// A broker was fenced or unfenced, so the picture has other followers than before.
     NewFollowers,
-    /// What holds from here on, the most important first. It is repeated behind every other event.
+    /// The states that hold from here on, most important first. This event is repeated after every other event.
     State(Vec<(Moment, Subject)>),
 }
 
-/// What a fork found.
+/// The events observed in the fork.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Forecast {
     pub(super) events: Vec<(Micros, Event)>,
-    /// The flights of the messages that bring any record further.
+    /// The flight times of the messages that advance any record.
     pub(super) flights: Vec<Range<Micros>>,
     /// When the controller will fence a broker that is off.
     pub(super) fencings: Vec<(Micros, i32)>,
 }
 
-/// The partitions of a figure's topic, as the controller has them.
+/// The partitions of a figure's topic, according to the controller.
 pub(super) fn partitions(world: &World) -> impl Iterator<Item = (TopicPartition, &PartitionRegistration)> {
     let topics = world.metadata().into_iter().flat_map(|image| &image.topics).filter(|(name, _)| !is_internal(name));
     topics.flat_map(|(name, topic)| (0..).zip(&topic.partitions).map(move |(number, state)| (TopicPartition::new(name, number), &**state)))
@@ -74,7 +74,7 @@ fn is_synced(world: &World, broker: i32) -> bool {
     is_running(world, broker) && partitions(world).all(is_in_isr)
 }
 
-/// What the ledger knows of a record; `None` while it has no partition.
+/// The ledger's entry for a record; `None` while the record has no partition.
 pub(super) fn sent(world: &World, record: RecordId) -> Option<&Sent> {
     world.ledger.sends(NodeId(record.producer)).rfind(|sent| sent.record == record)
 }
@@ -97,7 +97,7 @@ fn is_settled(world: &World) -> bool {
         && partitions(world).all(is_consumed)
 }
 
-/// Whether a fact brings a record further.
+/// Whether a fact advances a record towards delivery.
 fn is_progress(fact: &Fact) -> bool {
     use Fact::{Appended, HighWatermarkAdvanced, RecordAcknowledged, RecordsRead, Replicated};
     matches!(fact, Appended { .. } | Replicated { .. } | HighWatermarkAdvanced { .. } | RecordAcknowledged { .. } | RecordsRead { .. })
@@ -135,7 +135,7 @@ pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast
                 forecast.fencings.push((now, broker));
             }
         }
-        // Nearly every change states a fact. The first instant is always looked at, since the press itself may state none.
+        // Nearly every change emits a fact. Always observe the first instant, because the press itself may emit none.
         if !facts.is_empty() || forecast.events.is_empty() {
             let events = observer.observe(world, &facts);
             if !events.is_empty() {
@@ -153,15 +153,15 @@ pub(super) fn forecast(lab: &Lab, focus: &Focus, script_end: Micros) -> Forecast
     }
 }
 
-/// Recognises moments, instant by instant.
+/// Detects caption triggers, one instant at a time.
 struct Observer<'a> {
     focus: &'a Focus,
-    /// Whether the record is left untold for now.
+    /// Whether captions about the record are suppressed for now.
     is_muted: bool,
     has_failed: bool,
     /// How far the record has come, and where it was appended.
     reached: Option<(Moment, Option<OffsetAndEpoch>)>,
-    /// Whether it has been told where several records went.
+    /// Whether the partitions of a multi-record press have been reported.
     is_spread_told: bool,
     /// The brokers that have not been in sync since they were last off.
     unsynced: Vec<i32>,
@@ -183,7 +183,7 @@ impl<'a> Observer<'a> {
             state: None,
         };
         if focus.is_record_older {
-            // How far it had come is no news, even if its leader has just been switched off.
+            // Don't report the record's earlier progress again, even if its leader has just been switched off.
             observer.reached = observer.stage(world).map(|(moment, sent, _)| (moment, sent.appended));
         }
         observer
@@ -212,7 +212,7 @@ impl<'a> Observer<'a> {
         events
     }
 
-    /// The record whose way is told. Of several records of one press, only their partitions are told.
+    /// The record whose journey is captioned. `None` if the press sent several records: only their partitions are captioned then.
     fn record(&self) -> Option<RecordId> {
         if let [record] = self.focus.records[..] { Some(record) } else { None }
     }
@@ -221,7 +221,7 @@ impl<'a> Observer<'a> {
         Subject { record: self.record(), key: self.focus.key.clone(), ..Subject::default() }
     }
 
-    /// Elections, fenced brokers, and brokers that are back.
+    /// The events for elections, fenced brokers, and brokers that are back in sync.
     fn changes(&mut self, world: &World, facts: &[&Entry]) -> Vec<Event> {
         let of_broker = |moment, broker| Event::Change(moment, Subject { broker: Some(broker), ..Subject::default() });
         let elections = facts.iter().filter_map(|entry| match &entry.fact {
@@ -229,7 +229,7 @@ impl<'a> Observer<'a> {
             _ => None,
         });
         let own = self.focus.records.last().and_then(|record| sent(world, *record)).map(|sent| &sent.partition);
-        // The controller may elect a broker that is off, as long as it doesn't know that.
+        // The controller may elect a broker that is off, because it has not noticed yet.
         let takeovers = elections.clone().filter(|(_, _, to)| is_running(world, *to) || was_unfenced(facts, *to));
         let mut events = Vec::new();
         if let Some((partition, _, to)) = takeovers.min_by_key(|(partition, ..)| Some(*partition) != own) {
@@ -253,7 +253,7 @@ impl<'a> Observer<'a> {
         events
     }
 
-    /// How far the record has come, and its leader, unless that is off or lacks the record.
+    /// The record's current step, its ledger entry, and its leader, unless that broker is off or lacks the record.
     fn stage<'w>(&self, world: &'w World) -> Option<(Moment, &'w Sent, Option<i32>)> {
         let sent = sent(world, self.record().filter(|_| !self.has_failed)?)?;
         let state = world.metadata()?.partition(&sent.partition)?;
@@ -278,16 +278,16 @@ impl<'a> Observer<'a> {
         Some((moment, sent, Some(state.leader).filter(|leader| has_it(leader) && is_running(world, *leader))))
     }
 
-    /// The record's furthest moment, if that is news.
+    /// An event for the record's furthest step, if that step is new.
     fn arrival(&mut self, world: &World, facts: &[&Entry]) -> Option<Event> {
-        // Without a leader that has it, the producer will send it again.
+        // If no leader has the record, the producer will retry it.
         let (moment, sent, leader) = self.stage(world).filter(|(moment, _, leader)| *moment == Moment::Sent || leader.is_some())?;
         let before = self.reached.filter(|(_, at)| *at == sent.appended).map(|(moment, _)| moment);
         if before >= Some(moment) {
             return None;
         }
         self.reached = Some((moment, sent.appended));
-        // When the one follower that lacked it is fenced, all have it, although none fetches it.
+        // When the only follower without the record is fenced, all remaining followers have it although none fetched it.
         if moment == Moment::Copied && !facts.iter().any(|entry| matches!(entry.fact, Fact::Replicated { .. })) {
             return None;
         }
@@ -297,7 +297,7 @@ impl<'a> Observer<'a> {
         Some(Event::Arrival(moment, Subject { partition, offset, broker: leader, ..self.subject() }))
     }
 
-    /// Where several records went, once all have their acks.
+    /// An event for how several records were spread over partitions, once all are acknowledged.
     fn spread(&mut self, world: &World) -> Option<Event> {
         let records = &self.focus.records;
         if self.is_spread_told || records.len() < 2 {
@@ -315,7 +315,7 @@ impl<'a> Observer<'a> {
         })
     }
 
-    /// What holds now, the most important first.
+    /// The states that hold now, most important first.
     fn state(&self, world: &World) -> Vec<(Moment, Subject)> {
         let mut brokers: Vec<i32> = world.brokers.keys().copied().collect();
         brokers.sort_by_cached_key(|broker| Some(*broker) != self.focus.broker);
@@ -329,7 +329,7 @@ impl<'a> Observer<'a> {
         let own = self.record().and_then(|record| sent(world, record)).map(|sent| &sent.partition);
         let offline = partitions(world).filter(|(_, state)| state.leader < 0 && state.replicas.iter().any(|id| is_off(world, *id)));
         let offline = offline.min_by_key(|(partition, _)| Some(partition) != own);
-        // In a cluster, a partition without a leader tells more than that a record waits.
+        // With several brokers, an offline partition is more informative than a waiting record.
         let is_cause = offline.as_ref().is_some_and(|(partition, _)| brokers.len() > 1 && own.is_none_or(|own| own == partition));
         let offline =
             offline.map(|(partition, _)| (Moment::Offline, Subject { partition: Some(partition.partition), ..Subject::default() }));

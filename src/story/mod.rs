@@ -1,7 +1,7 @@
 //! Stories: articles whose figures are runs of the simulation. The front page is one; `docs/guides/stories.md` says how to write another.
 //!
-//! A press on a [`Figure`] gives commands to its run. `forecast` then runs a fork to learn what will happen, `plan` turns that into captions and
-//! speeds, and [`Playback`] shows them. `picture` reads what is drawn at the playhead.
+//! Pressing a control of a [`Figure`] applies commands to its run. `forecast` then runs a fork to learn what will happen, `plan` turns that
+//! into captions and speeds, and [`Playback`] shows them. `picture` reads the state to draw at the playhead.
 
 #[cfg(not(target_arch = "wasm32"))]
 pub mod article;
@@ -21,12 +21,12 @@ pub use playback::{Control, Playback, Press, Quiz};
 use crate::question::QuestionError;
 use std::fmt;
 
-/// A mistake in a story.
+/// An error in a story's files, with its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoryError {
     /// The file's name within the story's folder.
     pub file: String,
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
     /// What was found, and what was expected.
     pub why: String,
@@ -37,7 +37,7 @@ impl StoryError {
         StoryError { file: file.to_owned(), line, why: why.into() }
     }
 
-    /// Stories use the parsers of questions.
+    /// Converts errors of the question parsers, which stories reuse, into errors in `file`.
     fn in_file(file: &str) -> impl Fn(QuestionError) -> StoryError {
         move |error| StoryError::new(file, error.line, error.why)
     }

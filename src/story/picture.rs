@@ -1,4 +1,4 @@
-//! Reads what a figure draws at its playhead: the lab's view of the cluster, and the few things that only figures show.
+//! Reads what a figure draws at its playhead: the lab's view of the cluster, plus a few things that only figures show.
 
 use super::caption::{Caption, Moment};
 use super::figure::Detail;
@@ -15,15 +15,15 @@ use crate::world::World;
 use crate::world::fate::Answer;
 use std::rc::Rc;
 
-/// More records than fit into any replica of a figure.
+/// The number of log slots read per replica. It exceeds what any figure can draw.
 const SLOTS: usize = 9;
-/// More records than fit on a consumer's card.
+/// How many consumed records are kept per consumer. It exceeds what fits on a consumer's card.
 const MAX_READS: usize = 4;
 
 /// A record's key; `None` if it has none.
 pub type Key = Option<Rc<str>>;
 
-/// What the producer knows of the visitor's last record.
+/// The state of the user's last record, as the producer sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// It has no ack yet.
@@ -32,35 +32,35 @@ pub enum Status {
     Failed,
 }
 
-/// Everything in a figure that does not fly.
+/// Everything that a figure draws except the messages in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Picture {
     /// A record that was truncated after its ack stays in its old place, marked as [`CellMark::Truncated`].
     pub cluster: ClusterView,
     /// The partition that the caption is about.
     pub lane: Option<i32>,
-    /// The visitor's last record.
+    /// The key and status of the user's last record.
     pub last_record: Option<(Key, Status)>,
-    /// The last records that each consumer has read from the partitions that it has now, oldest first.
+    /// The keys of the last records that each consumer has read from its current partitions, oldest first.
     pub reads: Vec<(NodeId, Vec<Key>)>,
     pub has_controller: bool,
-    /// The broker that the controller waits for, and for how many more seconds.
+    /// The broker whose heartbeat the controller is waiting for, and the seconds until it is fenced.
     pub countdown: Option<(i32, i64)>,
-    /// The partition whose election the caption tells, with its old and its new leader.
+    /// The election that the caption describes, as `(partition, old leader, new leader)`.
     pub election: Option<(i32, i32, i32)>,
 }
 
 /// What a message in flight carries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Load {
-    /// Records of a partition. `offset` is the first one's; only a leader knows it.
+    /// Records of a partition. `offset` is that of the first record, and is `None` until a leader assigns it.
     Records {
         partition: i32,
         offset: Option<i64>,
         keys: Vec<Key>,
         is_committed: bool,
     },
-    /// A follower asks for what comes after the records that it has just copied.
+    /// A follower's fetch for the offsets after the records that it has just copied.
     Fetch {
         partition: i32,
     },
@@ -74,7 +74,7 @@ pub struct Token {
     pub from: NodeId,
     pub to: NodeId,
     pub load: Load,
-    /// The share of its way that it has covered, in millionths.
+    /// The fraction of its route that it has covered, in millionths.
     pub progress: i64,
 }
 
@@ -106,7 +106,7 @@ impl Playback {
         }
     }
 
-    /// The messages that carry or confirm records. While time runs too fast to see them, there are none.
+    /// The messages that carry or confirm records. Empty while time runs too fast to see them.
     pub fn tokens(&self, picture: &Picture) -> Vec<Token> {
         let world = self.lab().world();
         if self.motion() != Some(Motion::Flights) {
@@ -136,7 +136,7 @@ impl Playback {
         Some((self.focus.key.clone(), status))
     }
 
-    /// The lab shows any truncation for a second. A figure shows the visitor's own lost record, for good.
+    /// Permanently marks the user's own lost record as truncated, replacing the lab's one-second marks for any truncation.
     fn mark_lost_record(&self, cluster: &mut ClusterView) {
         let world = self.lab().world();
         let last = self.focus.records.last().and_then(|record| sent(world, *record));

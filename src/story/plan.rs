@@ -1,4 +1,4 @@
-//! Turns a forecast into what a figure shows after a press: which caption when, and how fast time runs.
+//! Turns a forecast into the playback plan for a press: when each caption is shown, and how fast time runs.
 
 use super::caption::{Caption, Moment, Subject};
 use super::forecast::{Event, Forecast};
@@ -7,36 +7,37 @@ use crate::sim::{MILLISECOND, Micros, SECOND};
 
 /// A record's caption appears at most this long before its arrival. That covers the producer's `linger.ms` and a new connection.
 const LEAD_IN: Micros = 50 * MILLISECOND;
-/// How long a message is seen flying, in real microseconds.
+/// How long a message is shown in flight, in real microseconds.
 const FLIGHT: Micros = 900_000;
-/// Where many messages fly under one caption, they share this much real time, but each gets no less than the minimum.
+/// The real time per caption that all messages share when there are many. Each still gets at least `MIN_FLIGHT_DURATION`.
 const FLIGHTS_PER_CAPTION: Micros = 5 * SECOND;
 const MIN_FLIGHT: Micros = 350_000;
-/// How long a stretch without flights takes on the screen, in real microseconds: one within [`LEAD_IN`], and any other.
+/// The real microseconds that a period without messages takes on screen, if it is no longer than [`LEAD_IN_DURATION`]. Longer periods take
+/// `LONG_IDLE_DURATION`.
 const SHORT_SILENCE: Micros = 150_000;
 const LONG_SILENCE: Micros = SECOND;
 
-/// A caption with its stretch of the run.
+/// A caption with the period of the run that it describes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Beat {
     pub(super) caption: Caption,
     pub(super) from: Micros,
-    /// The last instant that it describes. Time waits there until it has been read.
+    /// The last instant that the caption describes. Playback waits there until the caption has been read.
     pub(super) until: Micros,
     kind: Kind,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// It stays true until the next caption.
+    /// The caption stays true until the next one.
     Lasting,
-    /// It is only true as long as a state holds.
+    /// The caption is true only while a state holds.
     State,
-    /// The record travels towards this instant.
+    /// The caption describes a record in flight, which arrives at this instant.
     Travel(Micros),
 }
 
-/// What the picture shows in a stretch of time.
+/// What the figure shows during a period of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Motion {
     Flights,
@@ -45,7 +46,7 @@ pub(super) enum Motion {
     Silence,
 }
 
-/// A stretch of time with one speed. It begins where the one before ends.
+/// A period with a constant playback speed. It starts where the previous one ends.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stretch {
     pub(super) until: Micros,
@@ -53,35 +54,36 @@ pub(super) struct Stretch {
     pub(super) motion: Motion,
 }
 
+/// The captions and playback speeds that follow from one press.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
-    /// In order; never empty.
+    /// The captions in order; never empty.
     pub(super) beats: Vec<Beat>,
     stretches: Vec<Stretch>,
     fencings: Vec<(Micros, i32)>,
-    /// Where time stands still again.
+    /// The instant at which playback stops again.
     pub(super) end: Micros,
 }
 
-/// What the scenario of a pressed button adds to a forecast.
+/// The captions and the end time that a pressed button's scenario adds to a forecast.
 #[derive(Clone, Debug)]
 pub(super) struct Script {
     /// The captions of `say` and `ask`, in order.
     pub(super) captions: Vec<(Micros, Caption)>,
-    /// When its last command has its answer.
+    /// When the scenario's last command completes.
     pub(super) end: Micros,
-    /// Whether time stops there, whatever else is under way.
+    /// Whether playback stops at `end`, even if more is still happening.
     pub(super) stops: bool,
 }
 
 impl Plan {
-    /// The plan of a figure that has not been touched.
+    /// The plan of a figure before the first press.
     pub(super) fn start(now: Micros) -> Plan {
         let beat = Beat { caption: Caption::Said("start".into()), from: now, until: now, kind: Kind::Lasting };
         Plan { beats: vec![beat], stretches: Vec::new(), fencings: Vec::new(), end: now }
     }
 
-    /// `has_words` says which moments the story tells, and `counts_down` whether the controller is drawn.
+    /// Builds a plan. `has_words` returns whether the story has a text for a trigger, and `counts_down` is whether the controller is drawn.
     pub(super) fn new(now: Micros, script: Script, forecast: Forecast, has_words: impl Fn(Moment) -> bool, counts_down: bool) -> Plan {
         let Forecast { mut events, mut flights, mut fencings } = forecast;
         if script.stops {
@@ -103,7 +105,7 @@ impl Plan {
         let end = flights.iter().map(|flight| flight.end).chain(last).fold(script.end, Micros::max);
         let mut next_from = None;
         for beat in beats.iter_mut().rev() {
-            // What happens at the next caption's first instant may contradict this one, unless that is its own record's arrival.
+            // End just before the next caption, whose first instant may contradict this one, but not before this caption's record arrives.
             let least = if let Kind::Travel(arrival) = beat.kind { arrival } else { beat.from };
             beat.until = next_from.map_or(end, |next: Micros| least.max(next - 1));
             next_from = Some(beat.from);
@@ -114,12 +116,12 @@ impl Plan {
         plan
     }
 
-    /// The stretch that time runs through from `now` on.
+    /// The speed segment that applies from `now` on.
     pub(super) fn stretch(&self, now: Micros) -> Option<Stretch> {
         self.stretches.iter().copied().find(|stretch| stretch.until > now)
     }
 
-    /// When the controller will fence the next broker that is off, and which.
+    /// When the controller will next fence a broker that is off, and which broker.
     pub(super) fn next_fencing(&self, now: Micros) -> Option<(Micros, i32)> {
         self.fencings.iter().copied().find(|(at, _)| *at > now)
     }
@@ -150,16 +152,16 @@ impl Plan {
 }
 
 impl Beat {
-    /// When the record arrives that this caption accompanies.
+    /// When the caption's record arrives, if the caption describes a record in flight.
     pub(super) fn arrival(&self) -> Option<Micros> {
         if let Kind::Travel(arrival) = self.kind { Some(arrival) } else { None }
     }
 }
 
-/// The captions of a plan, while it is made.
+/// Collects the captions of a plan.
 struct Beats {
     all: Vec<Beat>,
-    /// A caption that leads up to an arrival can't begin before this: the record's previous arrival, or the last thing that had to be told.
+    /// The earliest start for a caption that leads up to an arrival: the record's previous arrival, or the last event that had to be shown.
     settled_until: Micros,
 }
 
@@ -167,7 +169,7 @@ impl Beats {
     fn on_event(&mut self, at: Micros, event: Event, has_words: impl Fn(Moment) -> bool) {
         match event {
             Event::Arrival(moment, subject) if has_words(moment) => self.travel(at, moment, subject),
-            // Choosing a partition is part of the way to the leader.
+            // Choosing a partition counts as part of the trip to the leader.
             Event::Arrival(Moment::Sent, _) => {}
             Event::Arrival(..) | Event::NewFollowers => self.settled_until = at,
             Event::Change(moment, subject) if has_words(moment) => self.push(at, Caption::Moment(moment, subject), Kind::Lasting),
@@ -194,7 +196,7 @@ impl Beats {
     }
 
     fn push(&mut self, at: Micros, caption: Caption, kind: Kind) {
-        // A state that has ended in the instant in which it began is never in the picture.
+        // A state that ends in the same instant in which it began is never visible.
         self.all.pop_if(|last| last.kind == Kind::State && last.from == at);
         if kind != Kind::State {
             self.settled_until = at;
@@ -206,7 +208,7 @@ impl Beats {
 
     fn travel(&mut self, arrival: Micros, moment: Moment, subject: Subject) {
         let mut from = (arrival - LEAD_IN).max(self.settled_until);
-        // States on the record's way are not worth an interruption, and a way is better than no caption.
+        // Replace state captions that fall within the record's trip, and filler captions directly before it.
         let is_filler = |caption: &Caption| matches!(caption, Caption::Blank | Caption::Moment(Moment::Searching, _));
         let is_covered = |last: &Beat, from| last.from >= from || is_filler(&last.caption) && last.from >= self.settled_until;
         while let Some(covered) = self.all.pop_if(|last| last.kind == Kind::State && is_covered(last, from)) {

@@ -1,6 +1,5 @@
-//! Plays a figure: takes presses, and lets time run while there is something to tell.
+//! Plays a figure: handles presses, and advances time while there are captions to show.
 
-use crate::world::error::{ScenarioError};
 use super::StoryError;
 use super::caption::{Caption, Moment, Sentences, lookup};
 use super::figure::{Action, Detail, Figure, sent_by};
@@ -18,14 +17,15 @@ use crate::sim::{Micros, NodeId};
 use crate::text::{Lang, reading_time};
 use crate::world::World;
 use crate::world::command::Command;
+use crate::world::error::ScenarioError;
 use std::rc::Rc;
 
-/// The most steps that the set-up or a button may take.
+/// The step limit for the setup or for one button.
 pub(super) const MAX_STEPS: u64 = 200_000;
-/// Without motion, a message is shown this long before it arrives: about halfway.
+/// With reduced motion, a message is shown this long before it arrives, which is about halfway.
 const HALFWAY: Micros = 1_200;
 
-/// What a visitor can do with a figure. Presses that make no sense at the moment are ignored.
+/// A user's input to a figure. Presses that don't apply in the current state are ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Press {
     /// A button or step, by its index in [`Figure::actions`].
@@ -38,14 +38,14 @@ pub enum Press {
     Answer(usize),
     Next,
     Back,
-    /// Pauses, or goes on.
+    /// Pauses or resumes.
     Pause,
     /// Ends the controller's countdown.
     Skip,
     Restart,
 }
 
-/// The control that leads on from the present instant.
+/// The playback control that is offered at the current instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Control {
     Pause,
@@ -59,21 +59,21 @@ pub enum Control {
 /// A question that a figure has asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quiz {
-    /// The keys of the answers.
+    /// The keys of the answer options.
     pub options: Vec<String>,
     pub guess: Option<usize>,
-    /// The answer that the run has shown to be right; `None` until it has.
+    /// The index of the correct option; `None` until the run has revealed it.
     pub right: Option<usize>,
 }
 
-/// A figure with its run.
+/// A figure together with its run and playback state.
 #[derive(Clone, Debug)]
 pub struct Playback {
     figure: Rc<Figure>,
     words: Rc<Words>,
     lang: Lang,
     longest_caption: Sentences,
-    /// The visitor prefers no motion: every caption waits for "Next", and the picture jumps.
+    /// Whether the user prefers reduced motion: every caption then waits for "Next", and the picture jumps.
     pub is_still: bool,
     choice: usize,
     player: Player,
@@ -82,22 +82,22 @@ pub struct Playback {
     /// How often each action was pressed.
     presses: Vec<usize>,
     pub(super) plan: Plan,
-    /// Where the commands of the last press end.
+    /// When the commands of the last press complete.
     script_end: Micros,
-    /// The index of the present caption in the plan.
+    /// The index of the current caption in the plan.
     beat: usize,
     pacer: Pacer<usize>,
-    /// The question, with the answer that will prove right.
+    /// The current question, including its correct option before that is revealed.
     quiz: Option<Quiz>,
     /// Whether a broker has been off.
     pub(super) has_had_failure: bool,
 }
 
 impl Playback {
-    /// Sets the figure's cluster up. Time stands still until the first press.
+    /// Sets up the figure's cluster. Time does not advance until the first press.
     ///
     /// # Errors
-    /// Names the line of the set-up that the cluster refused.
+    /// Returns the line of the setup that the cluster refused.
     pub fn new(figure: Rc<Figure>, words: Rc<Words>, lang: Lang) -> Result<Playback, StoryError> {
         let choice = figure.first_choice;
         Playback::with_choice(figure, words, lang, choice)
@@ -174,12 +174,12 @@ impl Playback {
         &self.longest_caption
     }
 
-    /// The number of the present caption, from 1, and how many follow from the last press.
+    /// The 1-based number of the current caption, and the total number of captions for the last press.
     pub fn progress(&self) -> (usize, usize) {
         (self.beat + 1, self.plan.beats.len())
     }
 
-    /// Whether the visitor has changed the run.
+    /// Whether the user has changed the run.
     pub fn is_touched(&self) -> bool {
         self.lab().commands().len() > self.lab().opening()
     }
@@ -218,7 +218,7 @@ impl Playback {
         self.holds() && self.beat > 0 && self.plan.beats[self.beat - 1].caption != Caption::Ask
     }
 
-    /// The question of the last press, from the instant when it is asked.
+    /// The question of the last press, once it has been asked.
     pub fn quiz(&self) -> Option<Quiz> {
         let quiz = self.quiz.as_ref().filter(|quiz| quiz.guess.is_some() || self.is_asking())?;
         Some(Quiz { right: quiz.right.filter(|_| self.is_finished()), ..quiz.clone() })
@@ -253,7 +253,7 @@ impl Playback {
 
     // ---- time
 
-    /// Lets `real` microseconds pass.
+    /// Advances playback by `real` microseconds of real time.
     pub fn frame(&mut self, real: Micros) {
         if !self.needs_frames() {
             return;
@@ -273,7 +273,7 @@ impl Playback {
         self.follow();
     }
 
-    /// Shows a caption of the plan, and moves the playhead to where it belongs.
+    /// Shows the caption with this index in the plan, and moves the playhead to it.
     fn show(&mut self, beat: usize) {
         self.beat = beat;
         let reading_time = if *self.caption() == Caption::Blank { 1 } else { reading_time(self.lang, &self.sentences().joined()) };
@@ -282,7 +282,7 @@ impl Playback {
         self.player.lab.seek(at);
     }
 
-    /// The instant that stands for the present caption if nothing may move.
+    /// The instant shown for the current caption with reduced motion.
     fn still_instant(&self) -> Micros {
         let beat = self.present();
         match (&beat.caption, beat.arrival()) {
@@ -293,7 +293,7 @@ impl Playback {
         }
     }
 
-    /// Brings what is derived from the run to the playhead.
+    /// Updates the state that is derived from the run to the playhead.
     fn follow(&mut self) {
         let lab = &self.player.lab;
         self.memory.follow(lab.facts());
@@ -302,10 +302,10 @@ impl Playback {
 
     // ---- presses
 
-    /// Does what the visitor asks for.
+    /// Handles a press from the user.
     ///
     /// # Errors
-    /// Names the line of a command that the cluster refused. The run then stays as it was.
+    /// Returns the line of a command that the cluster refused. The run is then left unchanged.
     pub fn press(&mut self, press: Press) -> Result<(), StoryError> {
         match press {
             Press::Action(index) => match self.figure.actions().get(index) {
@@ -332,7 +332,7 @@ impl Playback {
         Ok(())
     }
 
-    /// Moves to the end of what follows from the last press, and returns the captions on the way.
+    /// Skips to the end of the plan, and returns the captions from the current one on.
     pub(super) fn finish(&mut self) -> Vec<Sentences> {
         let captions = self.plan.beats[self.beat..].iter().map(|beat| beat.caption.sentences(&self.words, self.choice_name())).collect();
         self.beat = self.plan.beats.len() - 1;
@@ -357,8 +357,8 @@ impl Playback {
         }
     }
 
-    /// A copy of the run that ends where the next press takes effect. The commands of the last press are completed first, so that a button's
-    /// captions, which are written for its whole scenario, never meet half of another one.
+    /// A copy of the run that ends where the next press takes effect. The last press's commands are completed first, because a button's
+    /// captions assume that its scenario doesn't overlap with another.
     fn run_for_press(&self) -> Lab {
         let mut lab = self.lab().clone();
         lab.advance_to(self.script_end.max(lab.now()), usize::MAX);
@@ -448,7 +448,7 @@ fn next_record(world: &World) -> Option<RecordId> {
     world.producers().next().map(|(_, producer)| producer.client.next_record())
 }
 
-/// Picks one of the keys of `key=a,b,c`, by how often the button was pressed before.
+/// Replaces `key=a,b,c` with one of those keys, cycling through them with each press.
 fn with_key_in_turn(command: &Command, presses: usize) -> Command {
     let mut command = command.clone();
     if let Command::Send { send, .. } | Command::Produce { send, .. } = &mut command {
@@ -457,7 +457,7 @@ fn with_key_in_turn(command: &Command, presses: usize) -> Command {
     command
 }
 
-/// What the commands of an action's goals answer, for an error message.
+/// The actual answers to an action's goal commands, for an error message.
 fn answers(action: &Action, world: &World) -> String {
     let answer = |(line, goal): (usize, &crate::question::scenario::Goal)| {
         format!("\nline {line}, at the end: {}\n{}", goal.command, goal.answer(world).unwrap_or_default().join("\n"))

@@ -1,4 +1,4 @@
-//! What a stretch of a run did to its clients, in words that fit a past as well as a "What if".
+//! Describes a run's impact on its clients, in wording that suits both a past run and a "What if".
 
 use super::say::say;
 use super::{Arg, Lang, Rich, broker_names, list, span};
@@ -8,25 +8,25 @@ use crate::world::account::{Client, ClientReport, Report, Tally, Wait};
 /// Shorter waits are not reported as trouble.
 pub const NOTICED: Micros = SECOND;
 
-/// A line about a client.
+/// One line of a report about a client.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Noted {
     pub said: Rich,
-    /// Whether it is trouble, and not just good to know.
+    /// Whether the line reports a problem rather than plain information.
     pub is_trouble: bool,
 }
 
-/// The stretch of a run since an outage began, at this time of the clock.
+/// The label "since …" for an outage that began at the formatted time `clock`.
 pub fn since(lang: Lang, clock: &str) -> String {
     say(lang, "since %0", "%0부터", &[Arg::Text(&clock)]).text()
 }
 
-/// A wait, if it is long enough to notice.
+/// Keeps a wait only if it is long enough to be reported.
 pub(super) fn noticed(wait: Option<&Wait>) -> Option<&Wait> {
     wait.filter(|wait| wait.lasts() >= NOTICED)
 }
 
-/// What a client went through, trouble first.
+/// The report lines for a client, problems first.
 pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<Noted> {
     let tally = &report.tally;
     let mut lines = Vec::new();
@@ -67,7 +67,7 @@ pub fn client_lines(lang: Lang, report: &ClientReport) -> Vec<Noted> {
     lines
 }
 
-/// What to say of a client without trouble.
+/// The line for a client that had no problems.
 fn undisturbed(lang: Lang, client: &Client, tally: &Tally) -> Rich {
     let longest = |wait: &Option<Wait>| span(lang, wait.as_ref().map_or(0, Wait::lasts));
     match client {
@@ -94,7 +94,7 @@ fn place(wait: &Wait) -> String {
     wait.partition.as_ref().map(|partition| format!(" ({partition})")).unwrap_or_default()
 }
 
-/// What happened to a partition: in full, as short as there is room for in a narrow lane, and whether it is trouble.
+/// The impact on a partition: a full label, a short one for narrow lanes, and whether it is a problem.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Impact {
     pub label: String,
@@ -102,12 +102,12 @@ pub struct Impact {
     pub is_trouble: bool,
 }
 
-/// What happened to a partition; empty if no client used it.
+/// The impact on a partition; empty if no client used it.
 pub(super) fn partition_line(lang: Lang, tally: &Tally, is_offline: bool) -> Impact {
     let waits = [noticed(tally.unanswered.as_ref()), noticed(tally.unread.as_ref())].map(|wait| wait.map(|wait| span(lang, wait.lasts())));
     let impact = |en, ko, value: &str, is_trouble| {
         let label = say(lang, en, ko, &[Arg::Text(&value)]).text();
-        // A lane can be so narrow that only the figure fits.
+        // A lane can be so narrow that only the number fits.
         let figure: String = value.chars().take_while(|letter| letter.is_ascii_digit() || *letter == '.').collect();
         Impact { short: if figure.is_empty() { label.clone() } else { figure }, label, is_trouble }
     };
@@ -121,7 +121,7 @@ pub(super) fn partition_line(lang: Lang, tally: &Tally, is_offline: bool) -> Imp
     }
 }
 
-/// Why clients had to wait, also those of brokers that live: people look for a fault there.
+/// Explains why clients had to wait. This includes clients of healthy brokers, where users would otherwise look for a fault.
 pub fn why_they_waited(lang: Lang, report: &Report) -> Vec<Rich> {
     let longest = report.clients.iter().filter_map(|client| noticed(client.tally.unanswered.as_ref())).map(Wait::lasts).max();
     let mut expired = report.expired.clone();
@@ -147,7 +147,7 @@ pub fn why_they_waited(lang: Lang, report: &Report) -> Vec<Rich> {
     why
 }
 
-/// Whether acknowledged records are gone.
+/// The line that says whether acknowledged records were lost.
 pub fn losses(lang: Lang, report: &Report) -> Noted {
     let acknowledged: u64 = report.partitions.iter().map(|(_, tally)| tally.acknowledged).sum();
     match report.lost() {

@@ -11,7 +11,7 @@ use crate::scene::narrator::Reading;
 use crate::scene::waiting::Waiting;
 use crate::sim::Micros;
 
-/// Why time runs as fast as it does.
+/// The label that explains the current playback speed.
 pub fn reason(reason: Reason) -> Word {
     match reason {
         Reason::Record => Word::SlowRecord,
@@ -31,22 +31,22 @@ pub fn reason(reason: Reason) -> Word {
     }
 }
 
-/// How long the words of a caption need.
+/// The time needed to read a caption.
 pub fn caption_time(lang: Lang, told: &Caption) -> Reading {
     let (headline, because) = caption(lang, told, true);
     let headline = reading_time(lang, &headline);
     Reading { headline, whole: headline + letters_time(lang, &because) }
 }
 
-/// How long a sentence needs that comes up on the screen, in microseconds.
+/// The time needed to notice and read a new sentence, in real microseconds.
 pub fn reading_time(lang: Lang, sentence: &Rich) -> Micros {
     NOTICED + letters_time(lang, sentence)
 }
 
-/// Until a new sentence is noticed.
+/// The time that a reader needs to notice a new sentence, in real microseconds.
 const NOTICED: Micros = 1_000_000;
 
-/// A syllable of Hangul takes as long as two Latin letters.
+/// The reading time for a sentence's characters. A Hangul syllable takes as long as two Latin letters.
 fn letters_time(lang: Lang, sentence: &Rich) -> Micros {
     let letter = match lang {
         Lang::En => 30_000,
@@ -55,7 +55,7 @@ fn letters_time(lang: Lang, sentence: &Rich) -> Micros {
     sentence.text().chars().count() as Micros * letter
 }
 
-/// The headline and its reason, which may be empty. `with_hint` adds what the visitor could do next; that has no place in a question.
+/// The headline and its reason, which may be empty. `with_hint` appends a suggestion for what to do next, which questions leave out.
 pub fn caption(lang: Lang, caption: &Caption, with_hint: bool) -> (Rich, Rich) {
     let (headline, because) = statement(lang, caption);
     let hint = hint(caption).filter(|_| with_hint).map(|(en, ko)| say(lang, en, ko, &[]));
@@ -78,7 +78,7 @@ fn hint(caption: &Caption) -> Option<(&'static str, &'static str)> {
     })
 }
 
-/// A step on the way of a record. The followed record is named by its key.
+/// The caption for a step of a record's journey. The followed record is named by its key.
 fn journey(lang: Lang, Journey { records, partition, client, step }: &Journey) -> (Rich, Rich) {
     use Arg::{Broker, Code, Name, Text};
     let name = match records {

@@ -1,11 +1,11 @@
-//! What a change of a configuration brings about.
+//! Describes how a configuration change takes effect.
 
 use super::say::say;
 use super::{Arg, Lang};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// It is dynamic.
+    /// The configuration is dynamic and applies at once.
     Live,
     /// This broker restarts.
     Restarts(i32),

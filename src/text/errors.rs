@@ -1,15 +1,15 @@
-//! What is wrong with a line: why it can't be parsed, or why the world refuses its command.
+//! Error messages for a scenario line: why it can't be parsed, or why the world refuses its command.
 
-use crate::world::error::{LineError, ScenarioError};
 use super::say::say;
 use super::{Arg, Lang, Particle, Rich, list, particle};
 use crate::kafka::config::{ConfigError, ConfigType, Expectation, Scope, Valid};
 use crate::lab::link::LinkError;
 use crate::world::apply::{Refusal, Requirement};
+use crate::world::error::{LineError, ScenarioError};
 use crate::world::grammar::{Expected, ParseError};
 use crate::world::store::Unreadable;
 
-/// Why a line was not done.
+/// Explains why a line failed.
 pub fn line_error(lang: Lang, error: &LineError) -> Rich {
     match error {
         LineError::Unreadable(error) => unreadable(lang, error),
@@ -220,12 +220,12 @@ fn unmet(lang: Lang, found: &str, expected: &Requirement) -> Rich {
     say(lang, en, ko, &[found])
 }
 
-/// Why Kafka refuses a configuration.
+/// Explains why Kafka rejects a configuration.
 pub(super) fn invalid(lang: Lang, error: &ConfigError) -> Rich {
     found_and_expected(lang, Arg::Code(&format!("{}={}", error.name, error.found)), valid(lang, error))
 }
 
-/// What Kafka expects of a configuration.
+/// Describes the values that Kafka accepts for a configuration.
 pub(super) fn valid(lang: Lang, error: &ConfigError) -> Rich {
     let (en, ko) = match &error.expected {
         // A user who writes `10s` needs to be told the unit.

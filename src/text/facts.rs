@@ -1,4 +1,4 @@
-//! Tells facts in words: who speaks, and what they say.
+//! Describes facts as sentences with a subject and a predicate.
 
 use super::errors::invalid;
 use super::rich::{Arg, Rich, list};
@@ -14,7 +14,7 @@ use crate::kafka::record::TopicPartition;
 use crate::lab::group_protocol::client_of;
 use crate::sim::{Micros, NodeId};
 
-/// Who speaks; this chooses the colour of the name.
+/// The role of a sentence's subject, which determines the colour of its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Voice {
     Producer,
@@ -29,31 +29,31 @@ pub enum Voice {
     You,
 }
 
-/// A fact in words.
+/// A fact as a sentence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sentence {
     pub voice: Voice,
-    /// The speaker, the two ends of a link, or the partition that the controller decided on.
+    /// The subject: a node, the two ends of a link, or the partition whose ISR changed.
     pub who: String,
     pub said: Rich,
 }
 
-/// `orders-0@3`.
+/// Formats a record's position, as in `orders-0@3`.
 pub(super) fn record(partition: &TopicPartition, offset: i64) -> String {
     format!("{partition}@{offset}")
 }
 
-/// `orders-0@3`, or `orders-0@3–7`.
+/// Formats a range of offsets, as in `orders-0@3` or `orders-0@3–7`.
 pub(super) fn records(partition: &TopicPartition, first: i64, last: i64) -> String {
     if last > first { format!("{partition}@{first}–{last}") } else { record(partition, first) }
 }
 
-/// How many facts have happened since the last one that is shown, or more.
+/// The label for the number of facts since the last one shown. `or_more` adds a `+`.
 pub fn new_facts(lang: Lang, count: usize, or_more: bool) -> String {
     format!("{}{count}{}{}", lang.pick("", "새 이벤트 "), if or_more { "+" } else { "" }, lang.pick(" new", "개"))
 }
 
-/// Tells a fact that happened at `now`. `who` is the speaker's name; `name` finds the name of any node.
+/// Describes a fact that happened at `now`. `who` is the name of the node that emitted it; `name` returns the name of any node.
 pub fn tell(lang: Lang, fact: &Fact, who: &str, now: Micros, name: &dyn Fn(NodeId) -> String) -> Sentence {
     use Arg::{Broker, Code, Ids, Name, Text};
     let by = |voice| move |en: &'static str, ko: &'static str, args: &[Arg]| (voice, say(lang, en, ko, args));
@@ -471,7 +471,7 @@ fn injected(lang: Lang, api: &str, client: &str, fault: Fault) -> Rich {
     }
 }
 
-/// Tells what became of a share group's records.
+/// Describes a state change of a share group's records.
 fn shared(lang: Lang, records: &str, member: &str, change: ShareChange) -> Rich {
     use Arg::{Code, Name, Text};
     let deliveries = match change {

@@ -6,10 +6,10 @@ use crate::lab::change::EXAMPLES;
 use crate::world::command::{Command, Fault};
 use crate::world::grammar::COMMANDS;
 
-/// It is no command of a scenario, but the console knows it.
+/// The `twin` command, which exists only in the console and not in scenarios.
 const TWIN: (&str, &[&str]) = ("twin", EXAMPLES);
 
-/// Answers `help` with an example of every command, and `help kill` with what that one does; `None` for any other line.
+/// Answers `help` with an example of every command, and `help kill` with a description of that command; `None` for any other line.
 pub fn help(lang: Lang, line: &str) -> Option<Vec<String>> {
     let mut words = line.split_whitespace();
     if words.next() != Some("help") {

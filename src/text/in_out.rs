@@ -1,4 +1,4 @@
-//! The sentences of "In & out": how a pasted cluster was understood, and notes beside Kafka's scripts.
+//! The sentences of "In & out": how a pasted cluster description was interpreted, and notes for the exported Kafka scripts.
 
 use super::errors::valid;
 use super::say::{broker_names, say};
@@ -9,7 +9,7 @@ use crate::world::shell_scripts::Note;
 /// How many brokers are listed by name.
 const LISTED: usize = 12;
 
-/// What can be pasted.
+/// Lists the tool outputs that can be pasted.
 pub fn outputs(lang: Lang) -> Rich {
     say(
         lang,
@@ -19,12 +19,12 @@ pub fn outputs(lang: Lang) -> Rich {
     )
 }
 
-/// Ends a list that was cut short.
+/// The suffix "and N more" for a truncated list.
 pub fn more(lang: Lang, left: usize) -> String {
     say(lang, "and %0 more", "외 %0개", &[Arg::Text(&left)]).text()
 }
 
-/// What is wrong with a line; lines count from 1.
+/// Describes a parse error in a pasted line; `line` is 1-based.
 pub fn problem(lang: Lang, line: usize, problem: &Problem) -> Rich {
     let expected = expected(lang, &problem.expected);
     let args = [Arg::Text(&line), Arg::Code(&problem.found), Arg::Text(&expected)];
@@ -89,7 +89,7 @@ pub fn voters(lang: Lang, voters: usize) -> Rich {
     say(lang, "Quorum voters: %0", "쿼럼 투표자: %0", &[Arg::Text(&voters)])
 }
 
-/// How many of a topic's partitions were understood.
+/// How many of a topic's partitions were parsed.
 pub fn topic(lang: Lang, topic: &Topic) -> Rich {
     let understood = topic.partitions.iter().filter(|partition| partition.state.is_some()).count();
     say(
@@ -100,7 +100,7 @@ pub fn topic(lang: Lang, topic: &Topic) -> Rich {
     )
 }
 
-/// A partition that was not understood, with its line; lines count from 1.
+/// Names a partition that could not be parsed, with its 1-based line number.
 pub fn unknown_partition(lang: Lang, name: &str, line: usize) -> Rich {
     say(lang, "%0: line %1", "%0: %1행", &[Arg::Text(&name), Arg::Text(&line)])
 }
@@ -180,7 +180,7 @@ pub fn remark(lang: Lang, remark: &Remark) -> Rich {
     }
 }
 
-/// Whether the pasted cluster can be loaded; `refused` says why building it failed.
+/// Says whether the pasted cluster can be loaded. `refused` is the error, if building it failed.
 pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
     let nothing = Word::NothingLoaded.of(lang);
     let args = [Arg::Text(&(paste.counted() - paste.wrong())), Arg::Text(&paste.counted())];
@@ -207,7 +207,7 @@ pub fn load(lang: Lang, paste: &Paste, refused: Option<&str>) -> Rich {
     }
 }
 
-/// Below the scripts: what the user has to fill in.
+/// The note below the scripts that says what the user has to fill in.
 pub fn to_fill_in(lang: Lang) -> Rich {
     say(
         lang,
@@ -217,7 +217,7 @@ pub fn to_fill_in(lang: Lang) -> Rich {
     )
 }
 
-/// Beside a script: where to run it, or why there is none.
+/// The note beside a script: where to run it, or why there is no script.
 pub fn note(lang: Lang, note: &Note) -> String {
     match note {
         Note::None => String::new(),

@@ -1,4 +1,4 @@
-//! What the page and the command line say about a real cluster's past.
+//! The texts about a real cluster's metadata log, for the page and the command line.
 
 use super::in_out::more;
 use super::say::say;
@@ -14,7 +14,7 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::world::describe;
 use std::collections::BTreeSet;
 
-/// Why a log can't be shown.
+/// Explains why a log can't be shown.
 pub fn refused(lang: Lang, refused: &Refused) -> String {
     match (refused, lang) {
         (Refused::NoLog { files }, Lang::En) => format!(
@@ -46,7 +46,7 @@ pub fn refused(lang: Lang, refused: &Refused) -> String {
     }
 }
 
-/// Several logs where one is expected.
+/// The error for finding several logs where one is expected.
 pub fn several(lang: Lang, folders: &str, count: usize) -> String {
     match lang {
         Lang::En => format!("found {count} metadata logs, expected one: choose among {folders}"),
@@ -54,7 +54,7 @@ pub fn several(lang: Lang, folders: &str, count: usize) -> String {
     }
 }
 
-/// Where a file broke, and what could be read of it.
+/// Describes where a file is corrupt, and the last record that could be read.
 pub fn damage(lang: Lang, damage: &Damage) -> String {
     let Damage { file, byte, fault, after } = damage;
     let what = match fault {
@@ -77,7 +77,7 @@ pub fn damage(lang: Lang, damage: &Damage) -> String {
     }
 }
 
-/// The state at an offset that the log doesn't cover.
+/// The error for an offset that the log doesn't cover.
 pub fn unknown_offset(lang: Lang, offset: i64, first: i64, last: i64) -> String {
     match lang {
         Lang::En => format!("found offset {offset}, expected one from {first} to {last}: the log holds no others"),
@@ -85,11 +85,11 @@ pub fn unknown_offset(lang: Lang, offset: i64, first: i64, last: i64) -> String 
     }
 }
 
-// ---- how a log comes in
+// ---- importing a log
 
-/// What fetches the folder. The host and its data directory stand for the person's own.
+/// The command that copies the log's folder. The host and data directory are placeholders.
 pub const FETCH: &str = "scp -r HOST:/var/lib/kafka/data/__cluster_metadata-0 .";
-/// What prints a dump.
+/// The command that prints a dump.
 pub const DUMP: &str = "kafka-dump-log.sh --cluster-metadata-decoder --files 00000000000000000000.log";
 
 pub fn where_it_lies(lang: Lang) -> Rich {
@@ -101,7 +101,7 @@ pub fn where_it_lies(lang: Lang) -> Rich {
     )
 }
 
-/// What the logs show that come with the page.
+/// The title of the bundled sample log with this index.
 pub fn sample(lang: Lang, number: usize) -> &'static str {
     match number {
         0 => lang.pick("Two brokers die one after the other, and the last copy is lost", "브로커 두 대가 차례로 죽고 마지막 복제본을 잃음"),
@@ -111,7 +111,7 @@ pub fn sample(lang: Lang, number: usize) -> &'static str {
     }
 }
 
-/// How far a log has been read: `53 %, 10.9 of 20.5 kB, 143 records`.
+/// The progress of reading a log: `53 % · 10 of 20 kB · 143 records`.
 pub fn progress(lang: Lang, read: usize, size: usize, records: u64) -> String {
     let (share, read, size) = (read * 100 / size.max(1), read / 1_000, size / 1_000);
     match lang {
@@ -130,7 +130,7 @@ pub fn topic_of(lang: Lang) -> &'static str {
     lang.pick("topic", "토픽")
 }
 
-/// What the controller holds of a broker.
+/// A broker's state according to the controller.
 pub fn broker_state(lang: Lang, registration: &BrokerRegistration) -> &'static str {
     match (registration.fenced, registration.in_controlled_shutdown) {
         (true, _) => lang.pick("fenced", "차단됨"),
@@ -139,14 +139,14 @@ pub fn broker_state(lang: Lang, registration: &BrokerRegistration) -> &'static s
     }
 }
 
-/// Partitions in short: `orders-0…5, -8, clicks-2`.
+/// An abbreviated list of partitions: `orders-0…5, -8, clicks-2`.
 pub fn partitions(lang: Lang, incident: &Incident, ids: &[Id]) -> String {
     const MOST: usize = 8;
     let (mut pieces, mut counted) = (Vec::new(), 0);
     let mut rest = ids;
     while let Some(&(topic, first)) = rest.first() {
         let run = rest.iter().zip(first..).take_while(|(id, number)| **id == (topic, *number)).count();
-        // Two in a row are shorter one by one.
+        // Two consecutive partitions are listed separately rather than as a range.
         let run = if run < 3 { 1 } else { run };
         let is_same_topic = ids.len() > rest.len() && ids[ids.len() - rest.len() - 1].0 == topic;
         let name = if is_same_topic { format!("-{first}") } else { incident.name(topic, first) };
@@ -160,7 +160,7 @@ pub fn partitions(lang: Lang, incident: &Incident, ids: &[Id]) -> String {
     list(pieces)
 }
 
-/// "from … to …" of a trouble, with its date once.
+/// Formats a period with its duration. `from` and `to` are in milliseconds since 1970; the date is repeated only if it differs.
 pub fn when(lang: Lang, from: i64, to: i64) -> String {
     let (first, last) = (date(from), date(to));
     if from == to {
@@ -170,9 +170,9 @@ pub fn when(lang: Lang, from: i64, to: i64) -> String {
     format!("{first} {}–{last} UTC · {}", time_of_day(from), lasted(to - from, lang))
 }
 
-// ---- its simulation
+// ---- simulating the incident
 
-/// What a simulation is, and what to do in it.
+/// Introduces a simulation of the incident, and suggests what to try in it.
 pub fn simulated(lang: Lang, simulation: &Simulation) -> Rich {
     let Simulation { time, failing, left_out, .. } = simulation;
     let (time, brokers) = (second_of_day(*time), broker_names(lang, failing));
@@ -199,11 +199,11 @@ pub fn simulated(lang: Lang, simulation: &Simulation) -> Rich {
 
 // ---- the report
 
-/// How bad a section of the report is; the first is the worst.
+/// The category of a report section, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Harm {
     Lost,
-    /// Nothing is lost as a rule.
+    /// The last leader came back, so normally nothing is lost.
     Safe,
     Offline,
     Short,
@@ -212,16 +212,16 @@ pub enum Harm {
     Controller,
 }
 
-/// A line of the report. It leads to an instant.
+/// A line of the report, which links to an instant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Line {
-    /// What it is about: partitions, a broker or a controller.
+    /// The line's subject: partitions, a broker or a controller.
     pub who: String,
     pub partitions: Vec<Id>,
     pub time: i64,
-    /// How many moments have passed at the instant that it leads to.
+    /// The number of the log's changes that have been applied at the linked instant.
     pub after: usize,
-    /// From when to when, if it lasted.
+    /// The start and end in milliseconds since 1970, if the line describes a period.
     pub span: Option<(i64, i64)>,
     pub says: Rich,
 }
@@ -229,15 +229,15 @@ pub struct Line {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
     pub harm: Harm,
-    /// How many partitions, brokers or changes; the title goes on from it.
+    /// The number of partitions, brokers or changes. The title is worded to follow this number.
     pub count: usize,
     pub title: Rich,
     pub lines: Vec<Line>,
-    /// How many more there are.
+    /// The number of lines that were left out.
     pub left: usize,
 }
 
-/// At most so many lines stand in a section: nobody reads more.
+/// The maximum number of lines in a section.
 const LINES: usize = 100;
 
 impl Section {
@@ -246,7 +246,7 @@ impl Section {
     }
 }
 
-/// What hurt, worst first.
+/// The sections of the report, worst first.
 pub fn sections(lang: Lang, incident: &Incident, report: &Report) -> Vec<Section> {
     let section = |harm, outages: &[Outage], (subject, en, ko), says: &Rich| {
         let count = counted(outages);
@@ -262,7 +262,7 @@ pub fn sections(lang: Lang, incident: &Incident, report: &Report) -> Vec<Section
     let were = "partition was|partitions were";
     let offline = (were, "without a leader", "리더가 없던 파티션");
     let short = (were, "under `min.insync.replicas`", "`min.insync.replicas`에 못 미친 파티션");
-    // With more, which `server.properties` can say, records with `acks=all` were refused: the opposite story.
+    // If `server.properties` set a higher minimum, writes with `acks=all` were refused instead, so state the assumption.
     let (en, ko) = if report.may_be_short {
         ("ran on one copy, if `min.insync.replicas` was 1", "`min.insync.replicas`가 1이었다면 복제본 하나로 계속 쓴 파티션")
     } else {
@@ -283,14 +283,14 @@ fn counted(outages: &[Outage]) -> usize {
     outages.iter().flat_map(|outage| &outage.partitions).collect::<BTreeSet<_>>().len()
 }
 
-/// A title behind its count. `subject` has a singular and a plural.
+/// The part of a title that follows its count. `subject` has the form `singular|plural`.
 fn title(lang: Lang, count: usize, subject: &str, rest: &str, ko: &str) -> Rich {
     let (one, many) = subject.split_once('|').unwrap_or((subject, subject));
     let en = format!("{} {rest}", if count == 1 { one } else { many });
     fill(if lang == Lang::En { &en } else { ko }, &[])
 }
 
-/// A line that leads to the beginning of a span.
+/// A line that links to the start of a span.
 fn line(incident: &Incident, span: &Span) -> Line {
     let after = span.began.map_or(incident.given, |moment| incident.batch(moment).end);
     Line { time: span.from, after, span: Some((span.from, span.to)), ..Line::default() }
@@ -317,7 +317,7 @@ fn lost(lang: Lang, incident: &Incident, elections: &[Election]) -> Section {
             Risk::Crashed => safe.extend(ids),
         }
     }
-    // Where the last leader came back, all is well as a rule: a single line is enough.
+    // Where the last leader came back, normally nothing is lost, so a single line covers all such partitions.
     let safe = Vec::from_iter(safe.difference(&lost).copied());
     let is_safe = lost.is_empty();
     let (harm, count, en, ko) = match is_safe {
@@ -337,7 +337,7 @@ fn lost(lang: Lang, incident: &Incident, elections: &[Election]) -> Section {
     section
 }
 
-/// What an election out of sync can have lost, and who ordered it.
+/// Describes which records an unclean election may have lost, and what triggered it.
 fn unclean(lang: Lang, incident: &Incident, election: &Election, (from, to): (i64, i64), all: bool) -> Rich {
     let (from, to, leader) = (time_of_day(from), time_of_day(to), format!("broker-{}", election.leader));
     let (en, ko) = if all {
@@ -380,7 +380,7 @@ fn others(lang: Lang, incident: &Incident, ids: &[Id], is_all: bool) -> (String,
     (say(lang, en, ko, &[Arg::Text(&count)]).text(), says)
 }
 
-/// Why the controller fenced a broker, by how it went and whether the same process came back.
+/// The likely reason why a broker was fenced, given how it left and whether the same process came back.
 fn silent(lang: Lang, gone: Gone, same_process: Option<bool>) -> &'static str {
     match (same_process, gone) {
         (Some(true), _) => lang.pick(
@@ -433,7 +433,7 @@ fn away(lang: Lang, incident: &Incident, report: &Report) -> Section {
     section
 }
 
-/// Without a controller for so long, in milliseconds, brokers can fail without a trace. An active one writes every half second.
+/// A gap this long without a controller can hide broker failures. An active controller writes every half second.
 const LONG_SILENCE: i64 = 2_000;
 
 fn controllers(lang: Lang, report: &Report) -> Section {
@@ -462,7 +462,7 @@ fn controllers(lang: Lang, report: &Report) -> Section {
     Section::new(Harm::Controller, count, title, report.handovers.iter().map(line))
 }
 
-/// What the report can't know, and what it assumes.
+/// Notes on the report's assumptions and on what the log can't show.
 pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
     let mut notes = Vec::new();
     for (rack, brokers) in &report.racks {
@@ -524,7 +524,7 @@ pub fn notes(lang: Lang, incident: &Incident, report: &Report) -> Vec<Rich> {
 
 // ---- what happened
 
-/// An event in a few words, the most important first.
+/// Short phrases that describe an event, most important first.
 pub fn event(lang: Lang, incident: &Incident, event: &Event) -> Vec<String> {
     let counts = &event.counts;
     let count = |count: usize, one: &'static str, many: &'static str, ko: &'static str| {
@@ -577,7 +577,7 @@ pub fn event(lang: Lang, incident: &Incident, event: &Event) -> Vec<String> {
     said.into_iter().flatten().collect()
 }
 
-/// Brokers by name, or how many they are.
+/// The brokers' names, or only their number if there are many.
 fn few_brokers(lang: Lang, ids: &[i32]) -> String {
     const FEW: usize = 4;
     match ids.len() {
@@ -605,7 +605,7 @@ pub fn event_title(lang: Lang, event: &Event) -> String {
         .unwrap_or_default()
 }
 
-/// How the cluster stands.
+/// Summarizes the cluster's health.
 pub fn standing(lang: Lang, standing: &ClusterHealth) -> Rich {
     let ClusterHealth { partitions, without_leader, under_min_isr, under_replicated, active_brokers } = *standing;
     let count = [without_leader, under_min_isr, under_replicated].into_iter().find(|count| *count > 0).unwrap_or(0);
@@ -707,7 +707,7 @@ pub fn cause(lang: Lang, step: &Step) -> Rich {
 
 // ---- for the post-mortem
 
-/// At most so many events stand in it.
+/// The maximum number of events in the Markdown report.
 const EVENTS: usize = 500;
 
 /// The report and everything that happened, as Markdown.
@@ -762,7 +762,7 @@ pub fn heading(lang: Lang, section: &Section) -> String {
     }
 }
 
-/// From the first trouble to the end of the last.
+/// The period from the start of the first problem to the end of the last.
 pub fn extent(sections: &[Section]) -> Option<(i64, i64)> {
     let lines = || sections.iter().flat_map(|section| &section.lines);
     let from = lines().map(|line| line.time).min()?;

@@ -1,4 +1,4 @@
-//! The sentences of opened things. Each row has one, which a screen reader says in place of its cells.
+//! The sentences of the detail views. Each row has one, which a screen reader reads in place of the row's cells.
 
 use super::rich::{Arg, Rich, list};
 use super::say::{explain, say};
@@ -21,7 +21,7 @@ pub fn identity(lang: Lang, identity: Option<(i64, i16)>) -> String {
     }
 }
 
-/// How much of `buffer.memory` is taken.
+/// How much of `buffer.memory` is in use.
 pub fn memory(lang: Lang, (taken, all): (i64, i64)) -> Rich {
     let (taken, all) = (bytes(taken), bytes(all));
     say(lang, "`buffer.memory`: %0 of %1", "`buffer.memory`: %1 중 %0 사용", &[Arg::Text(&taken), Arg::Text(&all)])
@@ -35,7 +35,7 @@ fn bytes(count: i64) -> String {
     }
 }
 
-/// Records whose `send()` still waits.
+/// The number of records whose `send()` is still blocked.
 pub fn blocked(lang: Lang, records: i64) -> String {
     say(
         lang,
@@ -46,12 +46,12 @@ pub fn blocked(lang: Lang, records: i64) -> String {
     .text()
 }
 
-/// Partitions that have no row.
+/// The number of partitions that have no row.
 pub fn other_partitions(lang: Lang, count: i64) -> String {
     say(lang, "Partitions not shown: %0", "표시하지 않은 파티션: %0", &[Arg::Text(&count)]).text()
 }
 
-/// A partition's row.
+/// The accessible name of a partition's row of batches.
 pub fn batches(lang: Lang, row: &Row) -> String {
     let count =
         |is: fn(BatchState) -> bool| row.batches.iter().filter(|batch| is(batch.state)).map(|batch| batch.records.len()).sum::<usize>();
@@ -71,7 +71,7 @@ pub fn batches(lang: Lang, row: &Row) -> String {
     .text()
 }
 
-/// A state of a batch, as the legend names it.
+/// The legend's name for a batch state.
 pub fn batch_state(lang: Lang, state: BatchState) -> &'static str {
     match state {
         BatchState::Filling => lang.pick("not sent: may still grow", "보내기 전: 더 채우는 중"),
@@ -94,7 +94,7 @@ pub fn batch(lang: Lang, batch: &Batch) -> String {
     }
 }
 
-/// A connection with its requests in flight.
+/// The accessible name of a connection, with its requests in flight.
 pub fn connection(lang: Lang, connection: &Connection, slots: usize) -> String {
     let taken = connection.requests.len() + connection.others;
     say(
@@ -106,7 +106,7 @@ pub fn connection(lang: Lang, connection: &Connection, slots: usize) -> String {
     .text()
 }
 
-/// A timer of a batch.
+/// The accessible name of a batch's timer. `left` is its remaining time in microseconds, if it is running.
 pub fn timer(lang: Lang, timer: &Timer, left: Option<i64>) -> String {
     let args = [Arg::Text(&timer.name), Arg::Text(&span(lang, timer.length)), Arg::Text(&span(lang, left.unwrap_or(0)))];
     match left {
@@ -116,7 +116,7 @@ pub fn timer(lang: Lang, timer: &Timer, left: Option<i64>) -> String {
     .text()
 }
 
-/// What becomes of the batch that is shown in detail, and why.
+/// A headline and a reason that describe the state of the selected batch.
 pub fn life(lang: Lang, life: &Life) -> (Rich, Rich) {
     let timer = match life.state {
         BatchState::Filling => "linger.ms",
@@ -168,7 +168,7 @@ pub fn life(lang: Lang, life: &Life) -> (Rich, Rich) {
 
 // ---- transactions
 
-/// A transaction's state, as its bar says it.
+/// The label on a transaction's bar.
 pub fn transaction_state(lang: Lang, state: State) -> &'static str {
     match state {
         State::Open => lang.pick("open: may still be aborted", "진행 중: 아직 중단될 수 있음"),
@@ -179,20 +179,20 @@ pub fn transaction_state(lang: Lang, state: State) -> &'static str {
     }
 }
 
-/// The row of a transactional id.
+/// The accessible name of a transactional id's row.
 pub fn transactions(lang: Lang, id: &str, transactions: &[Transaction]) -> String {
     let one = |one: &Transaction| format!("{} {}–{}", transaction_state(lang, one.state), one.first_offset, one.last_offset);
     format!("{id}: {}", list(transactions.iter().map(one)))
 }
 
-/// The row of the log.
+/// The accessible name of the log's row.
 pub fn log(lang: Lang, view: &TransactionInside) -> String {
     let args =
         [Arg::Text(&view.partition), Arg::Text(&view.last_stable_offset), Arg::Text(&view.high_watermark), Arg::Text(&view.end_offset)];
     say(lang, "%0: last stable offset %1, high watermark %2, log end %3", "%0: LSO %1, 하이 워터마크 %2, 로그 끝 %3", &args).text()
 }
 
-/// The row of a consumer.
+/// The accessible name of a consumer's row.
 pub fn reader(lang: Lang, reader: &Reader) -> String {
     let next = reader.next.map_or_else(|| "–".to_owned(), |next| next.to_string());
     let isolation = if reader.committed { "read_committed" } else { "read_uncommitted" };
@@ -205,7 +205,7 @@ pub fn reader(lang: Lang, reader: &Reader) -> String {
     .text()
 }
 
-/// What `read_committed` can't see yet, and whose transaction that is.
+/// Explains what `read_committed` can't see yet, and which transaction is the cause.
 pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
     let partition = Arg::Code(&view.partition);
     let Some(holds) = &view.holds else {
@@ -243,7 +243,7 @@ pub fn stable(lang: Lang, view: &TransactionInside) -> (Rich, Rich) {
     explain(lang, [en, why], [ko, ko_why], &args)
 }
 
-/// The row of an instance of a transactional id.
+/// The accessible name of a producer instance's row.
 pub fn instance(lang: Lang, name: &str, instance: &Instance) -> String {
     let epoch = Arg::Text(&instance.epochs.last().map_or(-1, |(_, epoch)| i64::from(*epoch)));
     match instance.fenced_at {
@@ -253,7 +253,7 @@ pub fn instance(lang: Lang, name: &str, instance: &Instance) -> String {
     .text()
 }
 
-/// The row of the coordinator.
+/// The accessible name of the coordinator's row.
 pub fn transaction_coordinator(lang: Lang, writers: &Writers) -> String {
     let state = writers.changes.last().map_or("–", |(_, state, _)| state.name());
     say(
@@ -265,7 +265,7 @@ pub fn transaction_coordinator(lang: Lang, writers: &Writers) -> String {
     .text()
 }
 
-/// What a fenced instance knows.
+/// The label of a fenced producer, with the error that it received, if any.
 pub fn fenced(lang: Lang, error: Option<&str>) -> Rich {
     match error {
         Some(error) => say(lang, "fenced: %0", "차단됨: %0", &[Arg::Code(&error)]),
@@ -275,7 +275,7 @@ pub fn fenced(lang: Lang, error: Option<&str>) -> Rich {
 
 // ---- share groups
 
-/// A record's state in a share group. It has none if the group hasn't come to it, or began behind it.
+/// The name of a record's state in a share group. `state` is `None` if the group has not reached the record, or started after it.
 pub fn record_state(lang: Lang, state: Option<RecordState>) -> &'static str {
     let Some(state) = state else { return lang.pick("not read by the group", "그룹이 읽지 않음") };
     match state {
@@ -298,7 +298,7 @@ pub fn shared_record(lang: Lang, cell: &Cell, limit: i32) -> String {
     .text()
 }
 
-/// The row of a partition's records.
+/// The accessible name of a partition's row of records.
 pub fn shared_log(lang: Lang, partition: &Partition) -> String {
     let count = |state| partition.cells.iter().filter(|cell| cell.state == Some(state)).count();
     say(
@@ -316,7 +316,7 @@ pub fn shared_log(lang: Lang, partition: &Partition) -> String {
     .text()
 }
 
-/// The row of a member.
+/// The accessible name of a member's row.
 pub fn shared_member(lang: Lang, member: &Member) -> String {
     let count: i64 = member.holds.iter().map(|held| held.last - held.first + 1).sum();
     let left = member.holds.iter().map(|held| held.left).min();
@@ -332,7 +332,7 @@ pub fn shared_member(lang: Lang, member: &Member) -> String {
     .text()
 }
 
-/// How many records a member holds, under its name.
+/// The label under a member's name that says how many records it holds.
 pub fn holds(lang: Lang, count: i64) -> String {
     if count == 0 {
         return lang.pick("holds nothing", "없음").to_owned();
@@ -340,7 +340,7 @@ pub fn holds(lang: Lang, count: i64) -> String {
     say(lang, "holds %0", "%0개 처리 중", &[Arg::Text(&count)]).text()
 }
 
-/// A member that doesn't answer for each record.
+/// The note for a member that acknowledges records implicitly.
 pub fn accepts_by_polling(lang: Lang, name: &str) -> Rich {
     say(
         lang,
@@ -350,7 +350,7 @@ pub fn accepts_by_polling(lang: Lang, name: &str) -> Rich {
     )
 }
 
-/// Members that have no row.
+/// The number of members that have no row.
 pub fn idle_members(lang: Lang, count: i64) -> String {
     say(lang, "Other members, which hold nothing here: %0", "처리 중인 레코드가 없는 다른 멤버: %0", &[Arg::Text(&count)]).text()
 }
@@ -368,12 +368,12 @@ pub fn delivery_end(lang: Lang, change: ShareChange) -> &'static str {
     }
 }
 
-/// The row of a member that had the record.
+/// The accessible name of the row of a member that received the record.
 pub fn deliveries(lang: Lang, member: &str, count: i64) -> String {
     say(lang, "%0 got it %1 time|s", "%0|이 %1번 받음", &[Arg::Text(&member), Arg::Text(&count)]).text()
 }
 
-/// What is with the record now, and what comes next.
+/// Describes a share group record's current state, and what happens to it next.
 pub fn shared_now(lang: Lang, story: &Story, limit: i32) -> (Rich, Rich) {
     let count = story.deliveries.last().map_or(0, |last| last.number);
     let ended = story.deliveries.last().and_then(|last| last.ended).map(|(_, change)| delivery_end(lang, change));

@@ -57,7 +57,8 @@ fn ending(word: &str) -> Ending {
     }
 }
 
-/// Latin names as they are read aloud: abbreviations letter by letter (ISR, 아이에스알), anything else as a loanword (topic, 토픽).
+/// The final sound of a Latin name as it is read aloud: abbreviations letter by letter (ISR, 아이에스알), anything else as a loanword (topic,
+/// 토픽).
 fn latin(last: char, before: Option<char>) -> Ending {
     let spelled = last.is_ascii_uppercase() || !before.is_some_and(|c| c.is_ascii_alphabetic());
     match last.to_ascii_lowercase() {

@@ -1,4 +1,4 @@
-//! The sentences about where keys go.
+//! The sentences about how keys map to partitions.
 
 use super::say::say;
 use super::{Arg, Lang, Rich};
@@ -18,7 +18,7 @@ pub fn differ(lang: Lang, placed: &Placed) -> Rich {
     }
 }
 
-/// `262 lines, 40 keys`, and how many lines were too many.
+/// The number of records and keys, as in `262 records, 40 keys`, and how many lines were left out.
 pub fn counted(lang: Lang, keys: &Keys) -> String {
     let args = [Arg::Text(&keys.records), Arg::Text(&keys.rows.len()), Arg::Text(&keys.left_out)];
     match keys.left_out {
@@ -33,7 +33,7 @@ pub fn client(client: &KeyClient) -> String {
     format!("{} {}", client.name, client.partitioner)
 }
 
-/// The accessible name of a key's row. `moves` is its partition once there are more of them.
+/// The accessible name of a key's row. `moves` is the key's new partition, if adding partitions moves it.
 pub fn row(lang: Lang, row: &KeyRow, clients: [&KeyClient; 2], places: [u32; 2], moves: Option<u32>) -> String {
     let names = clients.map(client);
     let args = [
@@ -70,7 +70,7 @@ pub fn moved(lang: Lang, moved: &Moved) -> Rich {
     }
 }
 
-/// The verdict on a key that two clients treat differently, and why that matters.
+/// Says whether two clients send a key to the same partition, and why that matters.
 pub fn verdict(lang: Lang, is_same: bool) -> (&'static str, &'static str) {
     if is_same {
         let why = lang.pick("Its records stay in order, whichever client sends them.", "누가 보내든 모든 레코드의 순서가 유지됩니다.");
@@ -93,12 +93,12 @@ pub fn cure(lang: Lang) -> Rich {
     )
 }
 
-/// Keys that are not shown.
+/// The number of keys that are not shown.
 pub fn more_keys(lang: Lang, count: usize) -> String {
     say(lang, "%0 more keys", "키 %0개 더 보기", &[Arg::Text(&count)]).text()
 }
 
-/// The accessible name of the picture of moving keys.
+/// The accessible name of the diagram of moving keys.
 pub fn from_to(lang: Lang, from: u32, to: u32) -> String {
     say(lang, "from %0 to %1 partition|s", "파티션 %0개에서 %1개로", &[Arg::Text(&from), Arg::Text(&to)]).text()
 }

@@ -1,14 +1,14 @@
-//! What the page says of the cluster that its server runs, and of the applications that use it.
+//! The texts about the live cluster on the page's server, and about the applications that use it.
 
 use super::say::{explain, say};
 use super::{Arg, Lang, Rich};
 
-/// How long ago the shown instant was, by a span such as `18.3 s`.
+/// Says how long ago the shown instant was, given a formatted duration such as `18.3 s`.
 pub fn ago(lang: Lang, span: &str) -> String {
     say(lang, "%0 ago", "%0 전", &[Arg::Text(&span)]).text()
 }
 
-/// Below that: where the cluster is meanwhile.
+/// Gives the live cluster's current time while the user views the past.
 pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
@@ -18,7 +18,7 @@ pub fn live_is_at(lang: Lang, clock: &str) -> Rich {
     )
 }
 
-/// What a simulation leaves out.
+/// Says that a simulated branch doesn't affect the live cluster.
 pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
     say(
         lang,
@@ -28,12 +28,12 @@ pub fn goes_on_live(lang: Lang, address: &str) -> Rich {
     )
 }
 
-/// The server is gone, or the way to it.
+/// The headline for when the server has stopped or is unreachable.
 pub fn not_heard(lang: Lang, address: &str) -> String {
     say(lang, "The cluster at %0 is not responding.", "%0 클러스터가 응답하지 않습니다.", &[Arg::Text(&address)]).text()
 }
 
-/// What the page shows then.
+/// Says which instant the page shows while the server is unreachable.
 pub fn heard_until(lang: Lang, clock: &str) -> Rich {
     say(
         lang,
@@ -43,7 +43,7 @@ pub fn heard_until(lang: Lang, clock: &str) -> Rich {
     )
 }
 
-/// The page has simulated something else than what happened.
+/// The headline for when the page's simulation has diverged from the server's.
 pub fn differs_since(lang: Lang, clock: &str) -> String {
     say(
         lang,
@@ -54,12 +54,12 @@ pub fn differs_since(lang: Lang, clock: &str) -> String {
     .text()
 }
 
-/// The remedy.
+/// Asks the user to reload the page after it has diverged from the server.
 pub fn reload_to_follow(lang: Lang) -> Rich {
     say(lang, "This is a bug in the playground. Reload the page.", "플레이그라운드의 오류입니다. 페이지를 새로 고침하세요.", &[])
 }
 
-/// The cluster runs, and nobody has connected yet.
+/// The caption for a running cluster to which no client has connected yet.
 pub fn waits_for_application(lang: Lang) -> (Rich, Rich) {
     explain(
         lang,
@@ -69,7 +69,7 @@ pub fn waits_for_application(lang: Lang) -> (Rich, Rich) {
     )
 }
 
-/// How to disturb an application.
+/// Explains how to inject faults that affect an application.
 pub fn break_under_application(lang: Lang) -> Rich {
     say(
         lang,
@@ -79,7 +79,7 @@ pub fn break_under_application(lang: Lang) -> Rich {
     )
 }
 
-/// Where the program comes from that runs a cluster for applications.
+/// Explains where to get the program that runs a cluster for applications.
 pub fn where_the_program_is(lang: Lang) -> Rich {
     say(
         lang,

@@ -11,7 +11,7 @@ use crate::sim::{EPOCH, NodeId, SECOND};
 use crate::world::account::Again;
 use std::rc::Rc;
 
-/// `198 members · 200 partitions of 3 topics`.
+/// The group's size: `members: 198 · partitions: 200 · topics: 3`.
 pub fn size(lang: Lang, view: &MembersInside) -> String {
     let members = view.tiles.iter().filter(|tile| tile.up).count();
     let args = [Arg::Text(&members), Arg::Text(&view.partitions), Arg::Text(&view.topics)];
@@ -30,7 +30,7 @@ pub fn tile(lang: Lang, tile: &Tile) -> String {
     .text()
 }
 
-/// What a count is about.
+/// The label of a member category.
 pub fn glance(lang: Lang, glance: Glance) -> String {
     match glance {
         Glance::Partitions(0) => lang.pick("idle: no partition", "유휴: 파티션 없음").to_owned(),
@@ -40,7 +40,7 @@ pub fn glance(lang: Lang, glance: Glance) -> String {
     }
 }
 
-/// So many members with so many partitions, as short as there is room for.
+/// The label for `members` members with `partitions` partitions each. If `is_short`, it is only the number of members.
 pub fn share(lang: Lang, partitions: usize, members: usize, is_short: bool) -> String {
     let args = [Arg::Text(&members), Arg::Text(&partitions)];
     match partitions {
@@ -51,14 +51,14 @@ pub fn share(lang: Lang, partitions: usize, members: usize, is_short: bool) -> S
     }
 }
 
-/// How a selected member keeps up: what it reads in a second, and what arrives.
+/// Compares the rate at which a member reads with the rate at which records arrive.
 pub fn keeps_up(lang: Lang, tile: &Tile) -> Rich {
     let seconds = LATELY / SECOND;
     let args = [Arg::Name(&tile.name), Arg::Text(&(tile.read / seconds)), Arg::Text(&(tile.arrived / seconds))];
     say(lang, "%0 reads %1 record|s a second, while %2 arrive.", "초당 레코드 %2개가 들어오고, %0|은 %1개를 읽습니다.", &args)
 }
 
-/// Work that was done twice, and why. `name` gives the name of a client.
+/// Describes records that were read twice, and why. `name` returns the name of a client.
 pub fn again(lang: Lang, again: &Again, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
     let records = records(&again.partition, again.first, again.last);
     let (before_at, at) = (clock(again.before_at - EPOCH), clock(again.at - EPOCH));
@@ -88,7 +88,7 @@ pub fn again(lang: Lang, again: &Again, name: impl Fn(NodeId) -> Rc<str>) -> Ric
     )
 }
 
-/// What strikes most about a group, and why.
+/// The most notable finding about a group, and its reason.
 pub fn summary(lang: Lang, view: &MembersInside) -> (Rich, Rich) {
     let members = view.tiles.iter().filter(|tile| tile.up).count();
     let count = |wanted: Glance| view.glances.iter().find(|(glance, _)| *glance == wanted).map_or(0, |(_, count)| *count);

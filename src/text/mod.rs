@@ -83,7 +83,7 @@ impl Lang {
         }
     }
 
-    /// Picks from a text that is kept in English and Korean.
+    /// Picks this language's text from an English and Korean pair.
     pub fn of(self, [en, ko]: &[String; 2]) -> &str {
         self.pick(en.as_str(), ko)
     }

@@ -1,4 +1,4 @@
-//! What "How likely is it?" says. Its words never claim more than was counted.
+//! The texts of "How likely is it?". They never claim more than was measured.
 
 use super::say::say;
 use super::search::number;
@@ -6,7 +6,7 @@ use super::{Arg, Lang, Rich, Word, clock};
 use crate::search::odds::{Event, FORKS, Plan};
 use crate::sim::Micros;
 
-/// What is done in every run.
+/// The name of the event that every run simulates.
 pub fn event(lang: Lang, event: &Event) -> String {
     match event {
         Event::RollingRestart => Word::RollingRestart.of(lang).to_owned(),
@@ -45,13 +45,13 @@ pub fn progress(lang: Lang, [runs, of]: [usize; 2]) -> String {
     say(lang, "Progress: %0 of %1 runs finished", "진행 상황: %1번 중 %0번 완료", &args).text()
 }
 
-/// A share between 0 and 1 as a percentage: `3.5%`.
+/// Formats a fraction between 0 and 1 as a percentage: `3.5%`.
 fn percent(share: f64) -> String {
     let tenths = (share * 1_000.0).round() as u32;
     if tenths.is_multiple_of(10) { format!("{}%", tenths / 10) } else { format!("{}.{}%", tenths / 10, tenths % 10) }
 }
 
-/// How precise a result is: its Wilson score interval, which also holds for few runs and for no loss at all.
+/// The result's 95% Wilson score interval, which is also valid for few runs and for zero losses.
 pub fn margin(lang: Lang, [lost, runs]: [usize; 2]) -> String {
     const Z: f64 = 1.96;
     let (lost, runs) = (lost as f64, runs.max(1) as f64);
@@ -61,7 +61,7 @@ pub fn margin(lang: Lang, [lost, runs]: [usize; 2]) -> String {
     say(lang, "%2 confidence interval: %0 to %1", "%2 신뢰 구간: %0~%1", &args).text()
 }
 
-/// What came of so many of the runs.
+/// The outcome phrase that follows a count of runs, in singular or plural.
 pub fn came(lang: Lang, loses: bool, runs: usize) -> &'static str {
     match (loses, runs) {
         (true, 1) => lang.pick("loses an acknowledged record", "ack를 받은 레코드 유실"),
@@ -86,7 +86,7 @@ pub fn run_name(lang: Lang, of: &Event, number: u64) -> String {
     format!("{} {}", event(lang, of), number + 1)
 }
 
-/// What the chart over the timeline shows.
+/// The title of the chart above the timeline.
 pub fn chart(lang: Lang, setting: &str, runs: usize) -> String {
     let runs = number(runs as u64);
     let chart =
@@ -95,7 +95,7 @@ pub fn chart(lang: Lang, setting: &str, runs: usize) -> String {
     if setting.is_empty() { chart } else { format!("{setting}: {chart}") }
 }
 
-/// From when on nothing could save the record of a run, as far as that was tried.
+/// Gives the instant from which every rerun lost the record; `at` is `None` while it is still being searched for.
 pub fn decided(lang: Lang, at: Option<Micros>) -> Rich {
     let Some(at) = at else {
         return Rich::plain(lang.pick("Looking for the point of no return…", "유실을 피할 수 없게 된 시점을 찾는 중…"));
@@ -104,12 +104,12 @@ pub fn decided(lang: Lang, at: Option<Micros>) -> Rich {
     say(lang, "From %0 on, the record was lost in all %1 reruns.", "%0부터는 %1번을 다시 실행해도 매번 유실됐습니다.", &args)
 }
 
-/// The same beside its mark on the timeline.
+/// The timeline label for the instant from which every rerun lost the record.
 pub fn decided_here(lang: Lang) -> String {
     say(lang, "From here on, %0 of %0 reruns lost it", "여기부터는 재실행 %0번 모두 유실", &[Arg::Text(&FORKS)]).text()
 }
 
-/// The same at that instant.
+/// The caption for the instant from which every rerun lost the record.
 pub fn decided_now(lang: Lang) -> (Rich, Rich) {
     let headline =
         say(lang, "From this point on, the record is as good as lost.", "이 시점부터는 레코드 유실을 사실상 피할 수 없습니다.", &[]);

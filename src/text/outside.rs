@@ -1,11 +1,11 @@
-//! What is said of programs outside of the simulation.
+//! The texts about external clients.
 
 use super::say::say;
 use super::{Arg, Lang, span};
 use crate::scene::view::AckView;
 use crate::sim::MILLISECOND;
 
-/// A label, and how long ago a program got its last ack, or for how long it has waited for one. `None` if there is nothing to say.
+/// A label and a duration: the time since the client's last ack, or how long it has waited for one. `None` if neither applies.
 pub fn ack(lang: Lang, ack: AckView) -> Option<(&'static str, String)> {
     match ack {
         AckView::None => None,
@@ -22,7 +22,7 @@ pub fn members(lang: Lang, count: usize) -> Option<String> {
     (count > 1).then(|| say(lang, "%0 members", "멤버 %0개", &[Arg::Text(&count)]).text())
 }
 
-/// How a program writes: `acks=all, 4 records/s`.
+/// A client's producer settings and rate: `acks=all, 4 records/s`.
 pub fn sends(lang: Lang, acks: i16, per_second: i64) -> String {
     let acks = if acks == -1 { "all".to_owned() } else { acks.to_string() };
     let args = [Arg::Text(&acks), Arg::Text(&per_second)];
@@ -32,7 +32,7 @@ pub fn sends(lang: Lang, acks: i16, per_second: i64) -> String {
     }
 }
 
-/// Programs that have no cards of their own.
+/// The number of clients that have no card of their own.
 pub fn more_outside(lang: Lang, count: usize) -> String {
     say(lang, "and %0 more", "외 %0개", &[Arg::Text(&count)]).text()
 }

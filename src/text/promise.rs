@@ -1,4 +1,4 @@
-//! What a run promised, how that turned out, and what its clients got to see.
+//! Describes a run's promises, whether they were kept, and the errors and waits that its clients saw.
 
 use super::account::noticed;
 use super::facts::record;
@@ -12,7 +12,7 @@ use crate::world::command::Promise;
 use crate::world::promise::Verdict;
 use std::rc::Rc;
 
-/// What is promised.
+/// States a promise as a sentence.
 pub fn promise(lang: Lang, promise: &Promise) -> Rich {
     let within = |en, ko, us: i64| say(lang, en, ko, &[Arg::Text(&span(lang, us))]);
     match promise {
@@ -31,7 +31,7 @@ pub fn promise(lang: Lang, promise: &Promise) -> Rich {
     }
 }
 
-/// What proves that a promise was broken, or how it was kept. `name` gives the name of a client.
+/// The evidence that a promise was broken or kept. `name` returns the name of a client.
 pub fn proof(lang: Lang, verdict: &Verdict, name: impl Fn(NodeId) -> Rc<str>) -> Rich {
     let at = |case: &Case| if case.offset < 0 { case.partition.to_string() } else { record(&case.partition, case.offset) };
     let first = verdict.worst.as_ref().map(at).unwrap_or_default();
@@ -102,7 +102,8 @@ pub fn broken(lang: Lang, review: &Review) -> String {
     }
 }
 
-/// The whole report as a text: broken promises first, then what clients went through. Of two runs of one test, only times differ.
+/// The whole report as text: the verdicts, then the errors and waits that clients saw. Reports of two runs of the same test differ only in
+/// their times.
 pub fn report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> String {
     let mut lines = vec![broken(lang, review) + "."];
     for verdict in &review.verdicts {
@@ -129,19 +130,19 @@ pub fn report(lang: Lang, review: &Review, name: impl Fn(NodeId) -> Rc<str>) -> 
     lines.join("\n") + "\n"
 }
 
-/// A time in which no ack came, or nothing was read although it was there.
+/// Describes a period without an ack, or without a read although records were available.
 pub fn stall(lang: Lang, wait: &Wait, is_ack: bool) -> String {
     let args = [Arg::Text(&span(lang, wait.lasts()))];
     let (en, ko) = if is_ack { ("no ack for %0", "ack 없음 %0") } else { ("nothing read for %0", "읽기 멈춤 %0") };
     say(lang, en, ko, &args).text()
 }
 
-/// An error that a client got, and how often.
+/// An error that a client received, and how often.
 pub fn seen(lang: Lang, seen: &Seen) -> Rich {
     say(lang, "%0 %1 (%2)", "%0 %1 (%2)", &[Arg::Text(&seen.count), Arg::Code(&seen.error), Arg::Name(&seen.client)])
 }
 
-/// The longest time in which a client got no ack, or read nothing although there was something to read; `None` if it is too short to notice.
+/// The longest period in which a client got no ack, or read nothing although records were available; `None` if it is too short to report.
 fn longest(lang: Lang, review: &Review, is_ack: bool) -> Option<Rich> {
     let waits = review.report.independent().filter_map(|client| {
         let is_producer = matches!(client.client, Client::Producer(_));

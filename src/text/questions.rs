@@ -1,4 +1,4 @@
-//! What the page says around questions; their own words stand in their folders.
+//! The page's texts around questions. Each question's own wording is in its folder.
 
 use super::facts::{Sentence, Voice};
 use super::rich::Arg::{Broker, Code, Ids, Name, Text};
@@ -9,7 +9,8 @@ use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use crate::world::command::{Command, NodeName};
 
-/// A command of a question's story: it happens, and nobody is said to have done it. `acks` is the producer's.
+/// Describes a command of a question's scenario as something that happens, without attributing it to the user. `acks` is the producer's
+/// setting.
 pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>) -> Sentence {
     let say = |en: &'static str, ko: &'static str, args: &[super::Arg]| say(lang, en, ko, args);
     let node = |name: &NodeName| match name {
@@ -77,17 +78,17 @@ pub fn happens(lang: Lang, world: &World, command: &Command, acks: Option<&str>)
     Sentence { voice: Voice::You, who: who.to_string(), said }
 }
 
-/// Which question of how many is open.
+/// The position of the open question, as in "Question 2 of 10".
 pub fn question_of(lang: Lang, number: usize, total: usize) -> String {
     say(lang, "Question %0 of %1", "질문 %0 / %1", &[Text(&number), Text(&total)]).text()
 }
 
-/// How many questions have an answer.
+/// How many of the questions have been answered.
 pub fn answered_of(lang: Lang, answered: usize, total: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Text(&answered), Text(&total)]).text()
 }
 
-/// What it says when the question is decided: the outcome and the reason, after the guess if there was one.
+/// The announcement once a question is decided: the guess if there was one, the outcome and the reason.
 pub fn question_decided(lang: Lang, guess: Option<String>, outcome: &str, why: &str) -> String {
     match guess {
         Some(guess) if guess == outcome => say(lang, "As you expected: %0. %1", "예상한 대로입니다: %0. %1", &[Text(&outcome), Text(&why)]),
@@ -100,12 +101,12 @@ pub fn question_decided(lang: Lang, guess: Option<String>, outcome: &str, why: &
     .text()
 }
 
-/// The accessible name of a run of "Try it"; `ending` is none while it runs.
+/// The accessible name of a cell in the "Try it" grid; `ending` is `None` while its run is in progress.
 pub fn square_name(lang: Lang, values: &str, ending: Option<&str>) -> String {
     format!("{values}: {}", ending.unwrap_or(super::Word::Running.of(lang)))
 }
 
-/// Asks about the person's own run, when a broker that led this partition has just failed.
+/// Asks who will lead next, after a partition's leader has just failed in the user's own run.
 pub fn leader_asked(lang: Lang, failed: i32, partition: &str, replicas: &[i32]) -> Rich {
     say(
         lang,
@@ -115,12 +116,12 @@ pub fn leader_asked(lang: Lang, failed: i32, partition: &str, replicas: &[i32]) 
     )
 }
 
-/// The same question in a few words, on the scene.
+/// A short form of `next_leader_question`, shown on the scene.
 pub fn leader_hint(lang: Lang, partition: &str) -> String {
     say(lang, "Who will lead %0 next?", "%0의 다음 리더는?", &[Code(&partition)]).text()
 }
 
-/// Why this broker leads now, and why that took so long. `pause` counts from the failure.
+/// Explains why this broker is the new leader, and why that took so long. `pause` is the time since the failure.
 pub fn leader_elected(lang: Lang, failed: i32, replicas: &[i32], leader: i32, partition: &str, pause: Micros) -> Rich {
     say(
         lang,

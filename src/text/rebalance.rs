@@ -10,7 +10,7 @@ use crate::scene::inside::rebalance::{Bar, Figures, Lived, MemberRow, Newcomer, 
 use crate::world::account::Wait;
 use std::rc::Rc;
 
-/// What people call a way to rebalance.
+/// The common name of a rebalance protocol.
 pub fn way(protocol: GroupProtocol) -> &'static str {
     match protocol {
         GroupProtocol::Classic(Assignor::CooperativeSticky) => "Cooperative",
@@ -19,7 +19,7 @@ pub fn way(protocol: GroupProtocol) -> &'static str {
     }
 }
 
-/// The configurations that choose it, short: `group.protocol=classic · RangeAssignor`.
+/// A short form of the configurations that select a protocol: `group.protocol=classic · RangeAssignor`.
 pub fn way_configs(protocol: GroupProtocol) -> String {
     match protocol {
         GroupProtocol::Classic(assignor) => format!("group.protocol=classic · {}", assignor.class()),
@@ -27,7 +27,7 @@ pub fn way_configs(protocol: GroupProtocol) -> String {
     }
 }
 
-/// What a partition waits for, as it stands in its bar.
+/// The label in an unread partition's bar that says what it is waiting for.
 pub fn waits(lang: Lang, waits: &Waits) -> String {
     match waits {
         Waits::Poll(name) => say(lang, "until %0 polls", "%0|이 poll()할 때까지", &[Arg::Text(name)]),
@@ -56,7 +56,7 @@ pub fn bar(lang: Lang, member: &str, partitions: &str, bar: &Bar, lasts: i64) ->
     }
 }
 
-/// What a rebalance was to a member, in one sentence.
+/// Describes in one sentence how a rebalance affected a member.
 pub fn member(lang: Lang, row: &MemberRow, first_read: Option<i64>) -> String {
     let name = Arg::Name(&row.name);
     if row.ended.is_some() {
@@ -91,7 +91,7 @@ pub fn stopped(lang: Lang, figures: &Figures) -> String {
     }
 }
 
-/// Partitions that nobody read for a while: `3 of 6, up to 7.1 s`.
+/// The partitions that had no reader for a while: `3 of 6, up to 7.1 s`.
 pub fn unread(lang: Lang, figures: &Figures) -> String {
     if figures.unread == 0 {
         return lang.pick("none", "없음").to_owned();
@@ -101,7 +101,7 @@ pub fn unread(lang: Lang, figures: &Figures) -> String {
     say(lang, "%0 of %1, up to %2", "%1개 중 %0개, 최대 %2", &args).text()
 }
 
-/// The label and the value of the last figure: when a newcomer reads, or when everything is read again.
+/// The label and value of the last statistic: when a new member starts reading, or when all partitions are read again.
 pub fn reads_after(lang: Lang, figures: &Figures) -> (String, String) {
     let not_yet = || lang.pick("not yet", "아직").to_owned();
     match figures.newcomers.as_slice() {
@@ -128,7 +128,7 @@ pub fn reads_after(lang: Lang, figures: &Figures) -> (String, String) {
     }
 }
 
-/// The verdict of a protocol in its head line, where there is no room for figures.
+/// A short summary for a protocol's header, where there is no room for the statistics.
 pub fn verdict(lang: Lang, figures: &Figures) -> String {
     match (figures.stopped.as_slice(), figures.unread) {
         ([], 0) => lang.pick("nothing stops", "멈춤 없음").to_owned(),
@@ -144,12 +144,12 @@ pub fn verdict(lang: Lang, figures: &Figures) -> String {
     }
 }
 
-/// Members without a row of their own.
+/// The number of members that have no row of their own.
 pub fn other_members(lang: Lang, count: usize) -> String {
     say(lang, "%0 others keep their partitions", "다른 멤버 %0개는 그대로", &[Arg::Text(&count)]).text()
 }
 
-/// Why there is no figure for a protocol. `progress` is in hundredths.
+/// Explains why a protocol has no statistics. `progress` is in percent.
 pub fn not_measured(lang: Lang, stopped: Option<&Stopped>, progress: u8) -> Rich {
     match stopped {
         None => {
@@ -160,7 +160,7 @@ pub fn not_measured(lang: Lang, stopped: Option<&Stopped>, progress: u8) -> Rich
     }
 }
 
-/// What the comparison comes to: what the whole run did to the group, and what it did with the other protocols.
+/// Summarizes the comparison: the whole run's impact on the group with its own protocol, and with the others.
 pub fn compared(lang: Lang, lived: &[Lived]) -> (Rich, Rich) {
     let Some(own) = lived.iter().find(|one| one.is_this_run) else { return Default::default() };
     let unread = |one: &Lived| span(lang, one.tally.unread.as_ref().map_or(0, Wait::lasts));

@@ -1,15 +1,15 @@
-//! Sentences with names and code in them, filled in from templates. They are plain values, so any renderer can show them.
+//! Formatted sentences with names and code in them, filled in from templates. They are plain values, so any renderer can show them.
 
 use super::josa::{Particle, particle};
 use std::fmt::Display;
 
-/// How a piece of a sentence is set.
+/// How a piece of a sentence is formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Plain,
     /// A name, in bold.
     Name,
-    /// Something to type, in monospace.
+    /// Code or a command, in monospace.
     Code,
     /// Several words in bold, which may wrap.
     Strong,
@@ -23,6 +23,7 @@ pub struct Piece {
     pub tail: String,
 }
 
+/// Formatted text, as a sequence of pieces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rich(pub Vec<Piece>);
 
@@ -31,13 +32,13 @@ impl Rich {
         Rich(vec![piece(Kind::Plain, text.to_owned())])
     }
 
-    /// Goes on with another piece of the same sentence.
+    /// Appends `next` without a separator.
     pub fn and(mut self, next: Rich) -> Rich {
         self.0.extend(next.0);
         self
     }
 
-    /// Sentences one after another.
+    /// Joins the non-empty sentences with spaces.
     pub fn sentences(all: impl IntoIterator<Item = Rich>) -> Rich {
         let all = all.into_iter().filter(|sentence| !sentence.is_empty());
         all.reduce(|before, next| before.and(Rich::plain(" ")).and(next)).unwrap_or_default()
@@ -67,14 +68,14 @@ fn piece(kind: Kind, text: String) -> Piece {
     Piece { kind, text, tail: String::new() }
 }
 
-/// A value to fill into a template, and how it is set.
+/// A value to fill into a template, and how it is formatted.
 #[derive(Clone, Copy)]
 pub enum Arg<'a> {
     /// The name of a node or client.
     Name(&'a dyn Display),
     /// A broker, as `broker-1`.
     Broker(i32),
-    /// Something to type.
+    /// Code or a command.
     Code(&'a dyn Display),
     Text(&'a dyn Display),
     /// Broker ids, as `1,2,3`.
@@ -98,7 +99,7 @@ pub fn ids(ids: &[i32]) -> String {
     if ids.is_empty() { "∅".to_owned() } else { joined(ids, ",") }
 }
 
-/// Names or numbers with commas between: `orders-0, orders-1`.
+/// Joins items with commas: `orders-0, orders-1`.
 pub fn list(items: impl IntoIterator<Item = impl Display>) -> String {
     joined(items, ", ")
 }

@@ -1,30 +1,30 @@
-//! What runs are called, and why one can't be opened.
+//! The names of runs, and the errors for runs that can't be opened.
 
-use crate::world::error::{LineError};
 use super::say::say;
 use super::{Arg, Lang, Rich, clock_short, line_error, second_of_day};
+use crate::world::error::LineError;
 
-/// A branch by its first command: `kill 1` at 0:09.427.
+/// Names a branch after its first command: `kill 1` at 0:09.427.
 pub fn branch_name(lang: Lang, command: &str, since: i64) -> Rich {
     say(lang, "%0 at %1", "%0 (%1)", &[Arg::Code(&command), Arg::Text(&clock_short(since))])
 }
 
-/// A branch without a command of its own yet.
+/// Names a branch that has no command of its own yet.
 pub fn branched_at(lang: Lang, since: i64) -> Rich {
     say(lang, "Branch at %0", "%0에서 분기", &[Arg::Text(&clock_short(since))])
 }
 
-/// What could have come of the server's cluster, by the name of the branch.
+/// Names a simulated branch of the server's live cluster.
 pub fn simulated(lang: Lang, branch: &Rich) -> Rich {
     say(lang, "Simulation: ", "시뮬레이션: ", &[]).and(branch.clone())
 }
 
-/// A simulation of a past cluster, by the time that it begins at.
+/// Names a simulation of an incident after its start time, in milliseconds since 1970.
 pub fn from_incident(lang: Lang, time: i64) -> Rich {
     say(lang, "From %0 of your incident", "내 클러스터 장애의 %0부터", &[Arg::Text(&second_of_day(time))])
 }
 
-/// What somebody sees who opens a link.
+/// The message shown when a shared link is opened.
 pub fn shared_run(lang: Lang, title: &str, at: &str) -> Rich {
     if title.is_empty() {
         return say(lang, "A shared run, paused at %0.", "공유받은 실행입니다. %0 시점에서 멈춰 있습니다.", &[Arg::Text(&at)]);
@@ -32,12 +32,12 @@ pub fn shared_run(lang: Lang, title: &str, at: &str) -> Rich {
     say(lang, "%0, paused at %1.", "%0: %1 시점에서 멈춰 있습니다.", &[Arg::Name(&title), Arg::Text(&at)])
 }
 
-/// That the link of an instant is copied.
+/// Confirms that the link to an instant was copied.
 pub fn copied(lang: Lang, at: &str) -> String {
     say(lang, "Copied the link to %0", "%0 시점의 링크를 복사했습니다", &[Arg::Text(&at)]).text()
 }
 
-/// Why a scenario wasn't opened.
+/// Explains why a scenario could not be opened.
 pub fn run_refused(lang: Lang, line: usize, error: &LineError) -> Rich {
     say(lang, "Could not open it. Line %0: ", "열지 못했습니다. %0번째 줄: ", &[Arg::Text(&line)]).and(line_error(lang, error))
 }

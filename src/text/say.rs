@@ -36,7 +36,7 @@ pub fn topic_shape(lang: Lang, partitions: i64, replicas: i64) -> String {
     say(lang, "%0 partition|s × %1 replica|s", "파티션 %0개 × 복제본 %1개", &[Arg::Text(&partitions), Arg::Text(&replicas)]).text()
 }
 
-/// A part of all, where a bare number could be taken for a name.
+/// Formats "`part` of `all`", for places where a bare number could be mistaken for an id.
 pub fn so_many_of(lang: Lang, part: usize, all: usize) -> String {
     say(lang, "%0 of %1", "%1개 중 %0개", &[Arg::Text(&part), Arg::Text(&all)]).text()
 }
@@ -60,12 +60,12 @@ pub fn led(lang: Lang, list: &str) -> String {
     say(lang, "led %0", "%0의 리더였음", &[Arg::Text(&list)]).text()
 }
 
-/// How fast a producer keeps sending.
+/// A producer's steady rate: `count` records every `per` microseconds.
 pub fn send_rate(lang: Lang, count: u32, per: i64) -> String {
     say(lang, "%0 every %1", "%1에 %0개", &[Arg::Text(&count), Arg::Text(&span(lang, per))]).text()
 }
 
-/// The same in full.
+/// The long form of `led`: the controller still lists a dead broker as the leader of these partitions.
 pub fn still_leader(lang: Lang, list: &str) -> String {
     say(lang, "the controller still lists it as leader of %0", "컨트롤러는 아직 %0의 리더로 알고 있음", &[Arg::Text(&list)]).text()
 }
@@ -127,7 +127,7 @@ pub fn lag_name(lang: Lang, lag: i64) -> String {
     say(lang, "lag %0", "랙 %0", &[Arg::Text(&lag)]).text()
 }
 
-/// Records of a group that has no members.
+/// The number of unread records of a group that has no members.
 pub fn unread(lang: Lang, records: i64) -> String {
     say(lang, "%0 record|s waiting", "레코드 %0개 대기", &[Arg::Text(&records)]).text()
 }
@@ -141,7 +141,7 @@ pub fn min_isr_of(lang: Lang, in_sync: usize, min: i32) -> String {
     say(lang, "%0 in sync, min %1", "ISR %0개, 최소 %1개", &[Arg::Text(&in_sync), Arg::Text(&min)]).text()
 }
 
-/// How many offsets a replica's log ends before its leader's.
+/// How many offsets a replica's log is behind its leader's.
 pub fn behind(lang: Lang, offsets: i64) -> String {
     say(lang, "%0 behind", "%0개 뒤처짐", &[Arg::Text(&offsets)]).text()
 }
@@ -187,7 +187,7 @@ pub fn stored_twice(lang: Lang) -> Rich {
     )
 }
 
-/// Why nobody can see what a record holds.
+/// Explains why a record's content can't be shown.
 pub fn closed(lang: Lang, why: Closed) -> String {
     match why {
         Closed::LeftOut => lang.pick("its content is not in this recording", "이 기록에는 내용이 없음").to_owned(),
@@ -196,7 +196,7 @@ pub fn closed(lang: Lang, why: Closed) -> String {
     }
 }
 
-/// Which brokers have a record; and of one that its leader lacks, whether anybody read it.
+/// Lists the brokers that have a record and, if the leader lacks it, says whether a consumer read it.
 pub fn whereabouts(lang: Lang, on: &[i32], leader: Option<i32>, was_read: bool) -> Rich {
     let args = [Arg::Name(&broker_names(lang, on))];
     match (on.is_empty(), leader, was_read) {
@@ -231,7 +231,7 @@ pub fn broker_names(lang: Lang, brokers: &[i32]) -> String {
     }
 }
 
-/// What a metric counts, and who counts it.
+/// Explains what a metric counts, and which nodes report it.
 pub fn metric_why(lang: Lang, metric: Metric) -> &'static str {
     let (en, ko) = match metric {
         Metric::UnderReplicatedPartitions => (
@@ -273,7 +273,7 @@ pub fn metric_why(lang: Lang, metric: Metric) -> &'static str {
     lang.pick(en, ko)
 }
 
-/// Who did each job with ZooKeeper, and who does it with controllers.
+/// The rows of a table that compares which component does each job with ZooKeeper and with KRaft.
 pub fn controllers_compared(lang: Lang) -> [(&'static str, [&'static str; 2]); 4] {
     [
         (
@@ -307,7 +307,7 @@ pub fn controllers_compared(lang: Lang) -> [(&'static str, [&'static str; 2]); 4
     ]
 }
 
-/// What is left of a broker's session.
+/// The remaining time of a broker's session, given in microseconds.
 pub fn seconds_left(lang: Lang, us: i64) -> String {
     say(lang, "%0 left", "%0 남음", &[Arg::Text(&span(lang, us))]).text()
 }
@@ -322,7 +322,7 @@ pub fn fenced_between(lang: Lang, broker: i32, from: &str, to: &str, every: &str
     )
 }
 
-/// What a person asked for while time was paused, and when it happens.
+/// The caption for a command that the user issued while playback was paused.
 pub fn asked(lang: Lang, line: &str) -> (Rich, Rich) {
     explain(
         lang,

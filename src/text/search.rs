@@ -1,6 +1,5 @@
-//! What "Can this lose my data?" says: its choices, how far it is, what it found, and what it tried in vain.
+//! The texts of "Can this lose my data?": its options, its progress, what it found, and what it tried without finding a violation.
 
-use crate::world::error::{ScenarioError};
 use super::promise::{promise, proof};
 use super::say::say;
 use super::{Arg, Lang, Rich, Word, clock, line_error, list, span};
@@ -14,6 +13,7 @@ use crate::search::schedule::Step;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::command::Promise;
+use crate::world::error::ScenarioError;
 
 /// A kind of fault.
 pub fn kind(lang: Lang, kind: Kind) -> &'static str {
@@ -38,35 +38,35 @@ pub fn role(lang: Lang, role: Role) -> &'static str {
     }
 }
 
-/// Faults of these nodes, as something that was not tried.
+/// The "Not tried" entry for faults in these nodes.
 pub fn faults_of(lang: Lang, who: &str) -> String {
     say(lang, "faults in %0", "%0 장애", &[Arg::Text(&who)]).text()
 }
 
-/// Writes to a topic, as something that was not tried.
+/// The "Not tried" entry for writes to a topic.
 pub fn writes_to(lang: Lang, topic: &str) -> String {
     say(lang, "writes to %0", "%0에 쓰기", &[Arg::Text(&topic)]).text()
 }
 
-/// The same for topics that are too many to list.
+/// The "Not tried" entry for further topics that are too many to list.
 pub fn writes_to_more(lang: Lang, count: usize) -> String {
     say(lang, "writes to %0 more topic|s…", "다른 토픽 %0개에 쓰기…", &[Arg::Text(&count)]).text()
 }
 
-/// What a producer does while faults strike.
+/// Describes what a producer sends while faults are injected.
 pub fn sends_meanwhile(lang: Lang, producer: &str, partitions: &[TopicPartition]) -> Rich {
     let args = [Arg::Name(&producer), Arg::Code(&list(partitions))];
     say(lang, "During each run, %0 sends two records to %1.", "실행마다 %0|이 %1에 레코드를 두 개씩 보냅니다.", &args)
 }
 
-/// A number as people read it: `43,219`.
+/// Formats a number with thousands separators: `43,219`.
 pub fn number(number: u64) -> String {
     let digits = number.to_string();
     let groups = digits.as_bytes().rchunks(3).rev().map(|group| String::from_utf8_lossy(group));
     groups.collect::<Vec<_>>().join(",")
 }
 
-/// So many faults in one run.
+/// The number of faults in one run.
 pub fn faults(lang: Lang, count: usize) -> String {
     match count {
         0 => lang.pick("No fault", "장애 없음").to_owned(),
@@ -80,7 +80,7 @@ pub fn cases(lang: Lang, count: u64) -> String {
     say(lang, "%0 case|s", "%0가지", &[Arg::Text(&text)]).text()
 }
 
-/// About how many there are.
+/// The number of cases, rounded down to millions if it is large.
 pub fn about(lang: Lang, count: u64) -> String {
     let millions = number(count / 1_000_000);
     let tens_of_thousands = number(count / 10_000);
@@ -90,14 +90,14 @@ pub fn about(lang: Lang, count: u64) -> String {
     }
 }
 
-/// How long they take at most.
+/// An upper bound for a duration, as in "up to 3 min".
 pub fn at_most(lang: Lang, lasts: Micros) -> String {
     const HOUR: Micros = 3_600_000_000;
     let text = if lasts < 2 * HOUR { span(lang, lasts) } else { number((lasts / HOUR) as u64) + lang.pick(" h", "시간") };
     say(lang, "up to %0", "최대 %0", &[Arg::Text(&text)]).text()
 }
 
-/// What came of cases that were tried.
+/// How many cases were tried, and how many of them broke the promise.
 fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
     let (tried, lost) = (cases(lang, tried), number(broken));
     let (en, ko) = match (promised, broken) {
@@ -109,7 +109,7 @@ fn outcome(lang: Lang, promised: &Promise, tried: u64, broken: u64) -> String {
     say(lang, en, ko, &[Arg::Text(&tried), Arg::Text(&lost)]).text()
 }
 
-/// How far the search is with all runs of so many faults.
+/// The progress or result of one search level, which covers all runs with a given number of faults.
 pub fn level(lang: Lang, promised: &Promise, level: &Level) -> String {
     let tried = level.tally.tried();
     if level.is_done || level.tally.broken > 0 {
@@ -124,17 +124,17 @@ pub fn level_is_done(lang: Lang, promised: &Promise, of: &Level) -> String {
     format!("{}: {}", faults(lang, of.faults), level(lang, promised, of))
 }
 
-/// How the random runs go.
+/// The result of the random runs so far.
 pub fn at_random(lang: Lang, promised: &Promise, tally: &Tally) -> String {
     outcome(lang, promised, tally.run, tally.broken)
 }
 
-/// How much longer it takes, if it goes on like this.
+/// The estimated remaining time, in whole seconds.
 pub fn left(lang: Lang, left: Micros) -> String {
     say(lang, "About %0 left", "약 %0 남음", &[Arg::Text(&span(lang, left.max(1_000_000) / 1_000_000 * 1_000_000))]).text()
 }
 
-/// From which instant on faults strike, and what is to hold.
+/// States the instant from which faults are injected, and the promise that is checked.
 pub fn since(lang: Lang, promised: &Promise, clock: &str) -> Rich {
     let since = say(
         lang,
@@ -148,7 +148,7 @@ pub fn since(lang: Lang, promised: &Promise, clock: &str) -> Rich {
     }
 }
 
-/// That the found run is not the one in the picture.
+/// Says that the violation happened in a copy, not in the run on screen.
 pub fn found_in_copy(lang: Lang, clock: &str) -> String {
     let (en, ko) = (
         "This happened in a copy of the run, starting at %0. Click Replay to see it in the picture.",
@@ -157,7 +157,7 @@ pub fn found_in_copy(lang: Lang, clock: &str) -> String {
     say(lang, en, ko, &[Arg::Text(&clock)]).text()
 }
 
-/// That the promise can be broken, and by how little.
+/// Says that the promise can be broken, and which faults are enough.
 pub fn found(lang: Lang, promised: &Promise, kinds: &[Kind]) -> String {
     let yes = match promised {
         Promise::NothingLost => lang.pick("Yes.", "네, 잃을 수 있습니다."),
@@ -177,7 +177,7 @@ pub fn found(lang: Lang, promised: &Promise, kinds: &[Kind]) -> String {
     format!("{yes} {enough}")
 }
 
-/// What proves it, in the run that was found.
+/// The evidence for the violation in the run that was found.
 pub fn proven(lang: Lang, promised: &Promise, review: &Review, world: &World) -> Rich {
     let verdict = review.verdicts.iter().find(|verdict| verdict.promise == *promised);
     let proof = verdict.map(|verdict| proof(lang, verdict, |node| world.name(node))).unwrap_or_default();
@@ -187,14 +187,14 @@ pub fn proven(lang: Lang, promised: &Promise, review: &Review, world: &World) ->
     }
 }
 
-/// What the found run is called, by its faults.
+/// Names the run that was found after its faults.
 pub fn run_name(lang: Lang, steps: &[Step]) -> String {
     let steps = list(steps.iter().map(|step| &step.line));
     let found = lang.pick("Found", "찾은 실행");
     if steps.is_empty() { found.to_owned() } else { format!("{found}: {steps}") }
 }
 
-/// That nothing was found. It never says more than that.
+/// Says that no violation was found, without claiming that none exists.
 pub fn nothing_found(lang: Lang, promised: &Promise, is_done: bool) -> &'static str {
     match (promised, is_done) {
         (Promise::NothingLost, true) => lang.pick("No loss found", "유실이 발견되지 않음"),
@@ -204,7 +204,7 @@ pub fn nothing_found(lang: Lang, promised: &Promise, is_done: bool) -> &'static 
     }
 }
 
-/// That a case is known, and milder ones are still looked for.
+/// Says that a violation was found and that the search continues for milder ones.
 pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
     match promised {
         Promise::NothingLost => {
@@ -214,7 +214,7 @@ pub fn breaks_already(lang: Lang, promised: &Promise) -> &'static str {
     }
 }
 
-/// What came of the same search with one setting changed.
+/// The result of repeating the search with one setting changed.
 pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
     let Some((count, is_kept)) = tried.outcome else { return Word::Running.of(lang).to_owned() };
     let (en, ko) = match (is_kept, tried.goes_on) {
@@ -226,13 +226,13 @@ pub fn outcome_of(lang: Lang, tried: &Tried) -> String {
     say(lang, en, ko, &[Arg::Text(&cases(lang, count)), Arg::Text(&faults(lang, tried.faults).to_lowercase())]).text()
 }
 
-/// That the verdict says nothing of writes to these topics.
+/// Warns that the verdict doesn't cover writes to these topics.
 pub fn nobody_wrote(lang: Lang, topics: &[String]) -> Rich {
     let names = list(topics.iter().take(3).map(String::as_str).chain((topics.len() > 3).then_some("…")));
     say(lang, "Writes to %0 were not tried.", "%0에 쓰는 경우는 시험하지 않았습니다.", &[Arg::Code(&names)])
 }
 
-/// The accessible name of a square: a fault at an instant, and what came of it.
+/// The accessible name of a grid cell: a fault at an instant, and its result.
 pub fn square(lang: Lang, promised: &Promise, fault: &str, of: &Square) -> String {
     let outcome = match of.tally {
         Some(tally) => outcome(lang, promised, tally.tried(), tally.broken),
@@ -242,7 +242,7 @@ pub fn square(lang: Lang, promised: &Promise, fault: &str, of: &Square) -> Strin
     say(lang, "%0 at %1: %2", "%0 (%1): %2", &args).text()
 }
 
-/// What the verdict rests on.
+/// Says how many cases the verdict is based on.
 pub fn rests_on(lang: Lang, tried: u64) -> String {
     let tried = cases(lang, tried);
     say(lang, "Tried the %0 below.", "아래 %0 경우를 시험했습니다.", &[Arg::Text(&tried)]).text()
@@ -255,7 +255,7 @@ pub fn tried_faults(lang: Lang, kinds: &[Kind], lasts: Micros) -> String {
     say(lang, "%0, each lasting %1", "%0(각각 %1 동안)", &args).text()
 }
 
-/// How many faults a run had.
+/// The maximum number of faults per run.
 pub fn up_to(lang: Lang, count: usize) -> String {
     let args = [Arg::Text(&count)];
     if count == 0 { faults(lang, 0) } else { say(lang, "up to %0 per run", "실행당 최대 %0번", &args).text() }
@@ -267,7 +267,7 @@ pub fn instants(lang: Lang, count: usize, [first, last]: [&str; 2]) -> String {
     say(lang, "at %0 point|s in time, from %1 to %2", "%1부터 %2까지 %0개 시점", &args).text()
 }
 
-/// Why there can be no search.
+/// Explains why the search can't start.
 pub fn wrong(lang: Lang, wrong: &SearchError) -> Rich {
     match wrong {
         SearchError::Scenario(ScenarioError { line, cause: why }) => {

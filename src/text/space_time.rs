@@ -1,4 +1,5 @@
-//! The words of the space-time view: beside a moment, for each message, and the sentence about a record that came too late.
+//! The texts of the space-time view: labels for the steps of a causal chain, descriptions of messages, and the caption for a record that
+//! arrived too late.
 
 use super::facts::{record, records};
 use super::say::say;
@@ -14,7 +15,7 @@ use crate::scene::space_time::{Ignored, Line, TooLate};
 use crate::world::World;
 use crate::world::command::Command;
 
-/// What stands beside a moment of the chain, where there is room for a few words. Its lane says who, and the chain says everything.
+/// The short label beside a step of the causal chain. It omits the subject, which the lane shows.
 pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
     use Arg::{Broker, Text};
     let entry = match &moment.what {
@@ -22,7 +23,7 @@ pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
         What::Fact(entry) => entry,
         What::Outside(..) | What::Timer(..) => return None,
     };
-    // A bare number would look like one of the chain's.
+    // The `@` keeps an offset from being mistaken for a step number.
     let offsets = |first: i64, last: i64| if last > first { format!("@{first}–{last}") } else { format!("@{first}") };
     let of = |en: &'static str, ko: &'static str, first: i64, last: i64| Some(say(lang, en, ko, &[Text(&offsets(first, last))]));
     match &entry.fact {
@@ -45,7 +46,7 @@ pub fn beside(lang: Lang, world: &World, moment: &CauseStep) -> Option<Rich> {
     }
 }
 
-/// A few words for a command. Its whole line would run across the messages.
+/// A short label for a command. The full command line would overlap the messages.
 fn act(lang: Lang, command: &Command) -> Option<Rich> {
     let (en, ko) = match command {
         Command::Send { .. } | Command::Produce { .. } => ("sends", "전송"),
@@ -61,12 +62,12 @@ fn act(lang: Lang, command: &Command) -> Option<Rich> {
     Some(say(lang, en, ko, &[]))
 }
 
-/// What stands at the bar of a leader.
+/// The label on a leader's bar.
 pub fn leads(lang: Lang, epoch: i32) -> String {
     say(lang, "leader, epoch %0", "리더, 에포크 %0", &[Arg::Text(&epoch)]).text()
 }
 
-/// Why a broker left what it had fetched.
+/// Explains why the broker `by` ignored the records that it had fetched.
 pub fn ignored(lang: Lang, why: Ignored, by: &str) -> String {
     let (en, ko) = match why {
         Ignored::Leads => ("ignored: %0 leads now", "무시됨: 이미 %0|이 리더"),
@@ -75,7 +76,7 @@ pub fn ignored(lang: Lang, why: Ignored, by: &str) -> String {
     say(lang, en, ko, &[Arg::Name(&by)]).text()
 }
 
-/// A message in words: what it is, from where to where, what it carries, and what became of it.
+/// Describes a message: its type, sender and receiver, its records, and its outcome.
 pub fn message(lang: Lang, line: &Line, [from, to]: [&str; 2]) -> String {
     let response = if line.is_response { lang.pick(" response", " 응답") } else { "" };
     let carried = |load: &RecordSpan| match (load.offset, &load.partition) {
@@ -92,7 +93,7 @@ pub fn message(lang: Lang, line: &Line, [from, to]: [&str; 2]) -> String {
     std::iter::once(head).chain(line.loads.iter().map(carried)).chain([fate]).collect::<Vec<_>>().join(", ")
 }
 
-/// A record reached a broker too late, and what that meant.
+/// The caption for a record that reached a broker after that broker had become the leader.
 pub fn too_late(lang: Lang, world: &World, late: &TooLate) -> (Rich, Rich) {
     let TooLate { partition, offset, leader, by, acknowledged, .. } = late;
     let args = [Arg::Name(&world.name(*leader)), Arg::Text(&fine_span(lang, *by)), Arg::Code(&record(partition, *offset))];
@@ -114,7 +115,7 @@ pub fn too_late(lang: Lang, world: &World, late: &TooLate) -> (Rich, Rich) {
     (headline, because)
 }
 
-/// What a bar on a lane means.
+/// The legend entry for the leader bars on the lanes.
 pub fn leader_of(lang: Lang, partition: &TopicPartition) -> String {
     say(lang, "leads %0", "%0 리더", &[Arg::Code(partition)]).text()
 }

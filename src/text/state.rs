@@ -1,4 +1,4 @@
-//! What a node, a replica or a group is at an instant, in a word.
+//! One-word labels for the state of a node, a replica or a group.
 
 use super::say::say;
 use super::{Arg, Lang, Word};
@@ -18,7 +18,7 @@ pub fn broker_state(state: BrokerState) -> Word {
     }
 }
 
-/// A controller's state; a rare role in the quorum has Kafka's own name.
+/// A controller's state. Uncommon quorum roles are shown under Kafka's own name.
 pub fn controller_state(lang: Lang, controller: &ControllerView) -> &'static str {
     match (controller.up, controller.paused, controller.active) {
         (false, ..) => Word::Down.of(lang),
@@ -53,7 +53,7 @@ pub fn replicas(lang: Lang, replicas: &[i32], isr: &[i32]) -> String {
     }
 }
 
-/// How a replica stands to the ISR.
+/// The label for a replica's ISR or ELR membership.
 pub fn standing(standing: ReplicaHealth) -> Word {
     match standing {
         ReplicaHealth::InIsr => Word::InIsr,

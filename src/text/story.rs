@@ -1,4 +1,4 @@
-//! The labels of a story's pages and figures. A story brings its own captions.
+//! The labels of a story's pages and figures. Captions come from the story's own files.
 
 use super::Lang;
 
@@ -145,7 +145,7 @@ pub fn controller_waits(lang: Lang, left: i64) -> String {
     format!("{} {}", lang.pick("Controller waits", "컨트롤러 대기"), seconds(lang, left))
 }
 
-/// How far the captions of a press have come.
+/// The position of the current caption among those of a press.
 pub fn progress(lang: Lang, step: usize, steps: usize) -> String {
     match lang {
         Lang::En => format!("Step {step} of {steps}"),

@@ -1,20 +1,20 @@
-//! What Kafka's words mean. The page explains them where they stand, and lists them all in its help.
+//! The glossary of Kafka terms. The page explains each term where it appears, and lists them all in its help.
 
 use super::Lang;
 
 macro_rules! terms {
     ($($term:ident $en:literal $ko:literal [$($word:literal)*] $en_meaning:literal $ko_meaning:literal),* $(,)?) => {
-        /// A word of Kafka's that not everybody knows.
+        /// A Kafka term that the glossary explains.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Term {
             $(#[doc = $en_meaning] $term),*
         }
 
         impl Term {
-            /// All of them, in the order in which they are best read.
+            /// All terms, in the recommended reading order.
             pub const ALL: &'static [Term] = &[$(Term::$term),*];
 
-            /// The word as a heading has it.
+            /// The term as it is written in a heading.
             pub const fn name(self, lang: Lang) -> &'static str {
                 match self {
                     $(Term::$term => lang.pick($en, $ko)),*
@@ -27,7 +27,7 @@ macro_rules! terms {
                 }
             }
 
-            /// How sentences write it, in both languages.
+            /// The spellings of the term in sentences, in both languages.
             const fn words(self) -> &'static [&'static str] {
                 match self {
                     $(Term::$term => &[$($word),*]),*
@@ -37,7 +37,7 @@ macro_rules! terms {
     };
 }
 
-// The words in brackets are explained wherever they stand in a sentence; those of a term without any are known too well for that.
+// The words in brackets are explained wherever they appear in a sentence. Terms with empty brackets are too common for that.
 terms! {
     Record "record" "레코드" []
         "One item of data: a value, and often a key. Many texts call it a message, which is the same thing."
@@ -142,14 +142,14 @@ impl Term {
         Term::ALL.iter().copied().find(names)
     }
 
-    /// Cuts a text into pieces, those that have to be explained with their term. Each term is explained once.
+    /// Splits a text into pieces, pairing each piece that needs an explanation with its term. Each term is marked only once.
     pub fn marked(text: &str) -> Vec<(&str, Option<Term>)> {
-        // ASCII letters keep their places.
+        // ASCII lowercasing preserves byte offsets.
         let lower = text.to_ascii_lowercase();
         let mut found: Vec<(usize, usize, Term)> = Vec::new();
         for term in Term::ALL {
             let places = term.words().iter().filter_map(|word| Some((place(&lower, &word.to_ascii_lowercase())?, word.len())));
-            // Of "leader epoch" and "epoch" the longer one counts.
+            // Prefer the longer match, such as "leader epoch" over "epoch".
             found.extend(places.min_by_key(|(at, length)| (*at, usize::MAX - length)).map(|(at, length)| (at, at + length, *term)));
         }
         found.sort_by_cached_key(|(from, to, _)| (*from, usize::MAX - to));
@@ -168,7 +168,7 @@ impl Term {
     }
 }
 
-/// Where a word stands by itself. Korean particles follow their word without a space.
+/// The byte offset of the first whole-word match of `word`. A Korean particle may follow the word without a space.
 fn place(text: &str, word: &str) -> Option<usize> {
     let is_letter = |c: Option<char>| c.is_some_and(|c| c.is_ascii_alphanumeric() || c == '-' || c == '.');
     let is_word = |at: &usize| {

@@ -1,4 +1,4 @@
-//! Times, durations and speeds as the page prints them, in integers throughout.
+//! Formats times, durations and speeds for the page, using integer arithmetic only.
 
 use super::Lang;
 
@@ -13,7 +13,7 @@ pub fn clock(us: i64) -> String {
     }
 }
 
-/// The same without trailing zeros, for the ruler: `0:03.3`, `0:06`.
+/// Like [`clock`], but without trailing zeros, for the ruler: `0:03.3`, `0:06`.
 pub fn clock_short(us: i64) -> String {
     let mut text = clock(us);
     let whole = text.len() - 4;
@@ -36,7 +36,7 @@ pub fn span(lang: Lang, us: i64) -> String {
     }
 }
 
-/// The same with tenths of a few milliseconds, where they decide what came first: `1.8 ms`.
+/// Like [`span`], but with tenths for 1 to 10 ms, where they can decide which event came first: `1.8 ms`.
 pub(super) fn fine_span(lang: Lang, us: i64) -> String {
     if (1_000..10_000).contains(&us) { tenths(us / 100) + " ms" } else { span(lang, us) }
 }
@@ -64,14 +64,14 @@ pub fn time_of_day(ms: i64) -> String {
     format!("{:02}:{:02}:{:02}.{:03}", ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000)
 }
 
-/// The same without milliseconds: `07:12:05`.
+/// Like [`time_of_day`], but without milliseconds: `07:12:05`.
 pub fn second_of_day(ms: i64) -> String {
     let mut time = time_of_day(ms);
     time.truncate(8);
     time
 }
 
-/// The same in a time zone so many minutes east of UTC: `16:12:05 UTC+9`. `None` in UTC itself.
+/// The time of day in the zone `offset` minutes east of UTC: `16:12:05 UTC+9`. `None` if the offset is 0.
 pub fn local_time(ms: i64, offset: i64) -> Option<String> {
     let (sign, hours, minutes) = (if offset < 0 { '-' } else { '+' }, offset.abs() / 60, offset.abs() % 60);
     let minutes = if minutes == 0 { String::new() } else { format!(":{minutes:02}") };
@@ -90,7 +90,7 @@ pub fn date(ms: i64) -> String {
     format!("{:04}-{month:02}-{day:02}", era * 400 + year_of_era + i64::from(month <= 2))
 }
 
-/// How long something lasted, in milliseconds: `320 ms`, `44.6 s`, `3 min 5 s`, `9 h 12 min`.
+/// Formats a duration given in milliseconds: `320 ms`, `44.6 s`, `3 min 5 s`, `9 h 12 min`.
 pub fn lasted(ms: i64, lang: Lang) -> String {
     let (hours, minutes, seconds) = (lang.pick(" h", "시간"), lang.pick(" min", "분"), lang.pick(" s", "초"));
     let two = |first: i64, unit: &str, second: i64, smaller: &str| {

@@ -1,4 +1,4 @@
-//! The sentences about two runs, such as a run and its twin: how both went, and what only one of them has.
+//! The sentences that compare two runs, such as a run and its twin: their outcomes, and the events that occur in only one of them.
 
 use super::facts::{Sentence, record, tell};
 use super::say::say;
@@ -14,7 +14,7 @@ use crate::sim::{EPOCH, Micros};
 use crate::world::trace::Entry;
 use std::rc::Rc;
 
-/// A figure of both runs.
+/// One statistic, with its value in both runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Figure {
     pub label: &'static str,
@@ -24,7 +24,7 @@ pub struct Figure {
     pub is_loss: [bool; 2],
 }
 
-/// How both runs went.
+/// The statistics of both runs.
 pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
     let count = |en, ko, of: fn(&Outcome) -> u64| Figure {
         label: lang.pick(en, ko),
@@ -48,7 +48,7 @@ pub fn figures(lang: Lang, [a, b]: [&Outcome; 2]) -> [Figure; 6] {
     ]
 }
 
-/// How a run went, in a line: without what never happened, but for losses, which everybody looks for.
+/// Summarizes a run in one line. Duplicates and leaderless time are omitted if they are zero; losses are always shown.
 pub fn outcome(lang: Lang, outcome: &Outcome) -> String {
     let [acknowledged, lost, others @ .., slowest] = figures(lang, [outcome; 2]);
     let others = others.into_iter().filter(|figure| !matches!(figure.values[0].as_str(), "0" | "–"));
@@ -56,7 +56,7 @@ pub fn outcome(lang: Lang, outcome: &Outcome) -> String {
     all.map(|Figure { label, values: [value, _], .. }| format!("{label} {value}")).collect::<Vec<_>>().join(", ")
 }
 
-/// What a change would have made of the run, in a few words.
+/// Summarizes in a few words how a change would have affected the run.
 pub fn result(lang: Lang, comparison: &Comparison) -> String {
     let [a, b] = &comparison.outcomes;
     if comparison.differences.is_empty() && a.is_like(b) && !comparison.is_change_recent {
@@ -67,19 +67,19 @@ pub fn result(lang: Lang, comparison: &Comparison) -> String {
     if changed.is_empty() { lang.pick("same outcome so far", "아직 결과는 같음").to_owned() } else { changed.join(", ") }
 }
 
-/// Changes of one sort that come to the same.
+/// Changes of the same kind that have the same result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Alike {
     pub sort: Sort,
-    /// The first of them.
+    /// The first change of the group.
     pub change: Change,
-    /// All of them.
+    /// The labels of all changes in the group, joined by commas.
     pub label: String,
-    /// `None` while the first is being tried.
+    /// `None` while the first change is being simulated.
     pub result: Option<String>,
 }
 
-/// What could have been different, and what that would have made of the run. Versions and seeds that come to the same stand together.
+/// The alternative changes with their results. Adjacent versions or seeds with the same result are grouped.
 pub fn alternatives(lang: Lang, rows: &[Row]) -> Vec<Alike> {
     let mut all: Vec<Alike> = Vec::new();
     for Row { sort, change, result: tried } in rows {
@@ -95,7 +95,7 @@ pub fn alternatives(lang: Lang, rows: &[Row]) -> Vec<Alike> {
     all
 }
 
-/// A change in the list. In English it reads as it is typed.
+/// The label of a change in the list. In English it is the change as it would be typed.
 fn label(lang: Lang, change: &Change) -> String {
     match (lang, change) {
         (Lang::Ko, Change::Without(command)) => format!("{command} 없이"),
@@ -104,7 +104,7 @@ fn label(lang: Lang, change: &Change) -> String {
     }
 }
 
-/// What only one of two runs has, and the reason.
+/// Describes an event that occurs in only one of two runs, and its cause.
 pub fn difference(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> (Rich, Rich) {
     let Difference { side, number, entry, contrast, instead } = difference;
     let run = runs[*side as usize];
@@ -177,7 +177,7 @@ fn in_another_order(lang: Lang, producer: &str, record: &str, is_sent_so: bool) 
     (headline, say(lang, en, ko, &args))
 }
 
-/// Why a record is here, and not in the other run.
+/// Explains why a record is in one run but not in the other.
 fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &Entry), again: &SentAgain) -> (Rich, Rich) {
     let SentAgain { partition, offset, producer, successor } = again;
     let [here, there] = [side, side.other()].map(|side| runs[side as usize].world());
@@ -200,7 +200,7 @@ fn sent_again(lang: Lang, runs: [&Lab; 2], (side, entry): (Side, &Entry), again:
     (headline, because)
 }
 
-/// Who says what. Some statements begin with another name.
+/// Prefixes a statement with its subject, adding a colon if the statement starts with another name.
 fn stated(lang: Lang, who: &str, said: Rich) -> Rich {
     let is_about_another = said.0.first().is_some_and(|first| matches!(first.kind, Kind::Name | Kind::Code));
     let who = [Arg::Name(&who)];
@@ -214,12 +214,12 @@ pub fn letter_of(side: Side) -> &'static str {
     }
 }
 
-/// The button that shows a run beside its twin.
+/// The label of the button that shows a run beside its twin.
 pub fn see_beside(lang: Lang, change: &Change) -> Rich {
     say(lang, "Side by side with %0", "%0|과 나란히 보기", &[Arg::Code(change)])
 }
 
-/// What tells a run and its twin apart, where they stand side by side.
+/// The headings of a run and its twin when they are shown side by side.
 pub fn sides(lang: Lang, change: &Change, run: &[Recorded]) -> [Rich; 2] {
     let own = match change.before(run) {
         Some(own) => say(lang, "this run, %0", "이 실행, %0", &[Arg::Code(&own)]),
@@ -228,7 +228,7 @@ pub fn sides(lang: Lang, change: &Change, run: &[Recorded]) -> [Rich; 2] {
     [own, say(lang, "the same run, %0", "같은 실행, %0", &[Arg::Code(change)])]
 }
 
-/// What stands under two racks before anything has come of the change.
+/// The caption under two runs while the change has had no consequence yet.
 pub fn same_so_far(lang: Lang, is_all_the_same: bool) -> Rich {
     if is_all_the_same {
         return say(lang, "Up to here, both runs are the same.", "여기까지는 두 실행이 같습니다.", &[]);
@@ -236,7 +236,7 @@ pub fn same_so_far(lang: Lang, is_all_the_same: bool) -> Rich {
     say(lang, "So far, only the highlighted parts differ.", "지금까지는 색으로 표시한 부분만 다릅니다.", &[])
 }
 
-/// How far the run has been repeated.
+/// How far the twin has been simulated.
 pub fn repeated_until(lang: Lang, at: Micros) -> Rich {
     say(
         lang,
@@ -246,17 +246,18 @@ pub fn repeated_until(lang: Lang, at: Micros) -> Rich {
     )
 }
 
-/// The name of a run that goes on from another one's twin.
+/// The name of a run that continues from another run's twin.
 pub fn twin_name(lang: Lang, change: &str) -> Rich {
     say(lang, "%0", "%0", &[Arg::Code(&change)])
 }
 
-/// How many of the differences lie behind the playhead.
+/// How many of the differences are before the playhead.
 pub fn differences_passed(lang: Lang, passed: usize, count: usize) -> String {
     say(lang, "Differences up to this point: %0 of %1", "이 시점까지의 차이: %1개 중 %0개", &[Arg::Text(&passed), Arg::Text(&count)]).text()
 }
 
-/// A whole comparison as lines of text: the figures of both runs, the first difference with its reason, and so many that came after it.
+/// A whole comparison as lines of text: the statistics of both runs, the first difference with its cause, and up to `more` later
+/// differences.
 pub fn comparison(lang: Lang, runs: [&Lab; 2], comparison: &Comparison, more: usize) -> Vec<String> {
     let [a, b] = &comparison.outcomes;
     let figures = figures(lang, [a, b]);

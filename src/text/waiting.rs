@@ -7,7 +7,7 @@ use super::time::{clock, span};
 use crate::scene::waiting::Waiting;
 use crate::sim::{EPOCH, Micros};
 
-/// What something is waiting for, and when a timer ends the wait.
+/// Describes a reason for waiting, and when a timer ends the wait.
 pub fn waiting(lang: Lang, waiting: &Waiting) -> Rich {
     use Arg::{Broker, Code, Name, Text};
     let say = |en: &'static str, ko: &'static str, args: &[Arg]| say(lang, en, ko, args);

@@ -1,4 +1,4 @@
-//! The sentences of "What if": who could fail, and what that did to the clients in a fork of the run.
+//! The sentences of "What if": which brokers could fail, and how that affected the clients in a fork of the run.
 
 use super::account::{Impact, noticed, partition_line};
 use super::say::say;
@@ -22,7 +22,7 @@ pub fn who_fails(lang: Lang, row: &Row) -> String {
     }
 }
 
-/// The accessible name of the button that makes the failure happen.
+/// The accessible name of the button that injects a row's failure into the run.
 pub fn do_failure(lang: Lang, row: &Row) -> String {
     lang.pick("Make it happen: ", "실행하기: ").to_owned() + &who_fails(lang, row)
 }
@@ -32,7 +32,7 @@ pub fn failure_lasts(lang: Lang, lasts: Option<Micros>) -> String {
     lasts.map_or_else(|| lang.pick("permanent", "영구").to_owned(), |lasts| span(lang, lasts))
 }
 
-/// For how long a row was measured.
+/// Says for how long a row was measured.
 pub fn measured_for(lang: Lang, outcome: &Outcome) -> Rich {
     let args = [Arg::Text(&span(lang, outcome.report.until - outcome.report.since))];
     if outcome.healed {
@@ -52,7 +52,7 @@ pub fn measured_for(lang: Lang, outcome: &Outcome) -> Rich {
     }
 }
 
-/// How many rows of a kind have been counted.
+/// How many rows of a kind have been measured.
 pub fn rows_counted(lang: Lang, counted: usize, all: usize) -> String {
     say(lang, "%0 of %1 measured", "%1개 중 %0개 측정", &[Arg::Text(&counted), Arg::Text(&all)]).text()
 }
@@ -67,19 +67,19 @@ pub fn assumed_traffic(lang: Lang, producers: &str, rate: u32) -> Rich {
     )
 }
 
-/// What would happen to a partition, and whether that is trouble.
+/// The impact that the failure would have on a partition.
 pub fn impact(lang: Lang, report: &Report, partition: &TopicPartition) -> Impact {
     let nothing = Tally::default();
     partition_line(lang, report.partition(partition).unwrap_or(&nothing), report.offline.contains(partition))
 }
 
-/// The client that waited longest, if the wait is long enough to notice.
+/// The client that waited longest, if the wait is long enough to report.
 fn longest(outcome: &Outcome, of: fn(&Tally) -> Option<&Wait>) -> Option<(&ClientReport, &Wait)> {
     let waits = outcome.report.independent().filter_map(|client| Some((client, noticed(of(&client.tally))?)));
     waits.max_by_key(|(_, wait)| wait.lasts())
 }
 
-/// The caption for a row: what it would do to the clients. `None` until the fork has run.
+/// The caption for a row: how its failure would affect the clients. `None` until the fork has run.
 pub fn what_if(lang: Lang, failure: Failure, row: &Row) -> Option<(Rich, Rich)> {
     let outcome = row.outcome.as_ref()?;
     let who = if row.rack.is_some() { who_fails(lang, row) } else { broker_names(lang, &row.brokers) };

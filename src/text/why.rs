@@ -1,4 +1,4 @@
-//! The lines of a chain that answers "Why?".
+//! Describes the steps of the causal chain that answers "Why?".
 
 use super::facts::{Sentence, Voice, tell};
 use super::say::say;
@@ -12,7 +12,7 @@ use crate::world::command::{Command, Outside, Send};
 use crate::world::trace::Entry;
 use crate::world::{ClientNode, World};
 
-/// A moment of a chain in words.
+/// Describes one step of a causal chain.
 pub fn moment(lang: Lang, world: &World, moment: &CauseStep) -> Sentence {
     let name = |node: NodeId| world.name(node).to_string();
     match &moment.what {
@@ -46,7 +46,7 @@ fn request_name(input: &Outside) -> &'static str {
     if let Outside::Request { request, .. } = input { request.api().name() } else { "" }
 }
 
-/// What a person did.
+/// Describes a command that the user issued.
 fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
     if let Command::Send { send: Send { key: Some(key), .. }, .. } | Command::Produce { send: Send { key: Some(key), .. }, .. } = command
         && let Some(acks) = acks
@@ -54,13 +54,13 @@ fn act(lang: Lang, command: &Command, acks: Option<&str>) -> Rich {
         let args = [Arg::Code(key), Arg::Code(&format!("acks={acks}"))];
         return say(lang, "send a record with key %0 and %1", "키가 %0인 레코드를 %1|로 보냄", &args);
     }
-    // Other commands begin with a verb: "You kill 1". These may stand where they take effect, long after they were given.
+    // Other commands start with a verb: "You kill 1". Scheduled commands may appear where they take effect, long after they were issued.
     let (en, ko) =
         if matches!(command, Command::On { .. } | Command::After { .. }) { ("scheduled %0", "%0 예약해 둠") } else { ("%0", "%0") };
     say(lang, en, ko, &[Arg::Code(command)])
 }
 
-/// What a chain knows of a fact besides the fact itself.
+/// Extra context that the causal chain adds to a fact's sentence.
 fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Rich> {
     match fact {
         Fact::LeaderElected { .. } if !moment.passed_over.is_empty() => Some(say(
@@ -87,7 +87,7 @@ fn more(lang: Lang, world: &World, fact: &Fact, moment: &CauseStep) -> Option<Ri
     }
 }
 
-/// What the log of a program outside says where a connection broke.
+/// The error that an external client's own log shows for a broken connection.
 fn in_its_log(lang: Lang, world: &World, entry: &Entry) -> Option<Rich> {
     let Fact::RequestFailed { error: Some(ErrorCode::NetworkException), .. } = entry.fact else { return None };
     let name = world.outside_client(entry.node)?.library.as_ref()?.broken_connection()?;
@@ -103,7 +103,7 @@ fn voice_of(world: &World, node: NodeId) -> Voice {
     }
 }
 
-/// What a node does when a timer expires.
+/// Describes what a node does when a timer expires.
 fn timer_words(lang: Lang, timer: Timer) -> &'static str {
     let (en, ko) = match timer {
         Timer::Broker(BrokerTimer::Lifecycle(_)) => ("sends its next heartbeat", "다음 하트비트를 보냄"),

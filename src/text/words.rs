@@ -18,7 +18,7 @@ macro_rules! words {
             }
         }
 
-        // An empty label would make a button that nobody can name.
+        // An empty label would leave a button without an accessible name.
         $(const _: () = assert!(!$en.is_empty() && !$ko.is_empty());)*
     };
 }
@@ -437,7 +437,7 @@ words! {
     ArrivesAt "arrives" "도착 시각",
     Carries "carries" "내용",
     FateDropped "does not get through" "전달되지 못함",
-    // ---- the sentence under the rack
+    // ---- the caption under the scene
     EarlierSentence "What was explained before" "이전 설명",
     LaterSentence "On to the next explanation" "다음 설명",
     GoThere "Go to this point in time" "이 시점으로 이동",
@@ -593,7 +593,7 @@ words! {
     NextDifference "Next difference" "다음 차이",
     KeepB "Keep B" "B로 계속",
     KeepBWhy "Continue with B. A stays in the list of runs." "B로 이어 갑니다. A는 실행 목록에 남습니다.",
-    // ---- insides
+    // ---- detail views
     Open "Open" "열기",
     Batches "Batches" "배치",
     InSequence "one row per partition, in the order of sequence numbers" "파티션마다 한 줄, 시퀀스 번호 순서",

@@ -1,4 +1,4 @@
-//! axe checks the page against WCAG 2.2 AA, on a way through its views that takes only the keyboard.
+//! Checks the page against WCAG 2.2 AA with axe, visiting its views by keyboard only.
 
 use super::compare::LOST;
 use super::driver::{Browser, Options, key};
@@ -8,11 +8,11 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::text::{Lang, Word};
 use std::path::Path;
 
-/// Returns each broken rule with the first element that breaks it.
+/// A script that returns each violated rule with the first element that violates it.
 const CHECK: &str = "const { violations } = await axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'], resultTypes: ['violations'] });
     return violations.map(({ id, nodes }) => `${id}, ${nodes.length} times: ${nodes[0].html} ${nodes[0].failureSummary}`)";
 
-/// Puts axe into the open page.
+/// Injects axe into the open page.
 pub(crate) fn load(browser: &Browser) -> Outcome {
     let axe = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/axe/node_modules/axe-core/axe.min.js");
     browser.js(&std::fs::read_to_string(&axe).map_err(|e| format!("{}: {e}; run: cargo xtask test", axe.display()))?).map(|_| ())
@@ -45,18 +45,18 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     press(&browser, Word::Menu.of(lang))?;
     check("the tools", &format!("section({:?})", Word::Menu.of(lang)))?;
     press(&browser, Word::Compare.of(lang))?;
-    check("what could have been different", "one('button', 'acks=all')?.disabled === false")?;
+    check("the list of alternatives", "one('button', 'acks=all')?.disabled === false")?;
     press(&browser, "acks=all")?;
-    check("two racks", "one('group', 'B: ') && one('row', '', section('acks=all'))")?;
+    check("two runs side by side", "one('group', 'B: ') && one('row', '', section('acks=all'))")?;
     browser.press(&[key::ESCAPE, key::ESCAPE])?;
 
     press(&browser, Word::WhatIf.of(lang))?;
     press(&browser, Word::CanItLose.of(lang))?;
     browser.wait_for("return !!document.querySelector('[data-verdict]')")?;
     press(&browser, Word::AskSomethingElse.of(lang))?;
-    check("the question of a search", "document.querySelector('[data-ring]')")?;
+    check("the search form", "document.querySelector('[data-ring]')")?;
     press(&browser, Word::BeginSearch.of(lang))?;
-    check("its answer", "document.querySelector('[data-verdict=found]')")?;
+    check("the search result", "document.querySelector('[data-verdict=found]')")?;
     browser.press(&[key::ESCAPE])?;
 
     for part in [Word::Details, Word::Facts, Word::Timeline] {
@@ -67,18 +67,18 @@ fn finds_nothing(lang: Lang, options: &Options) -> Outcome {
     check("space-time", "document.querySelector('[data-line]')")?;
     browser.js("document.querySelector('[data-line][tabindex=\"0\"]').focus()")?;
     browser.press(&[key::ENTER])?;
-    check("a message in hand", "document.querySelector('[data-line][aria-pressed=true]')")?;
+    check("a selected message", "document.querySelector('[data-line][aria-pressed=true]')")?;
     ensure(broken.is_empty(), || broken.join("\n"))
 }
 
 #[test]
 fn finds_nothing_in_english_by_day() -> Outcome {
-    // Why: whoever sees well and has a mouse doesn't notice a button without a name, or text that is too pale.
+    // Why: a sighted mouse user does not notice a button without an accessible name, or text with too little contrast.
     finds_nothing(Lang::En, &Options { still: true, ..Options::default() })
 }
 
 #[test]
 fn finds_nothing_in_korean_by_night() -> Outcome {
-    // Why: names and colours are all different there.
+    // Why: this language and theme have entirely different labels and colours.
     finds_nothing(Lang::Ko, &Options { language: "ko-KR", dark: true, still: true, ..Options::default() })
 }

@@ -1,4 +1,4 @@
-//! The lab opens calm: little is in view, time stands, and everything else unfolds when it is asked for.
+//! The lab's first screen is simple: few elements are visible, time is stopped, and everything else opens on request.
 
 use super::driver::{Browser, Options, Site};
 use super::{Outcome, STANDS, ensure, facts, number, open, open_paused, pass, state, time, unfold};
@@ -8,7 +8,7 @@ use serde_json::json;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Counts the controls that Tab reaches and the words, as far as they are in the window. Offsets and other bare numbers are no words.
+/// A script that counts the focusable controls and the words inside the viewport. Offsets and other bare numbers do not count as words.
 const IN_VIEW: &str = r"
     const isInView = (element) => {
         const { top, bottom, width, height } = element.getBoundingClientRect();
@@ -28,7 +28,8 @@ fn words_in_view(browser: &Browser) -> Result<String, String> {
 
 #[test]
 fn little_is_in_view_at_first() -> Outcome {
-    // Why: the lab once opened as a cockpit, and beginners left within seconds. What is in view must still name the parts of Kafka.
+    // Why: the lab once opened with every control visible, and beginners left within seconds. The first screen must still name the parts of
+    // Kafka.
     const MAX_CONTROLS: i64 = 40;
     const MAX_WORDS: i64 = 130;
     let english = ["producer", "topic", "leader", "follower", "consumer", "apple", "test yourself", "what if"];
@@ -56,7 +57,8 @@ fn little_is_in_view_at_first() -> Outcome {
 
 #[test]
 fn time_stands_until_the_first_act() -> Outcome {
-    // Why: without traffic, minutes pass in seconds. The controller moved the leaders of a pasted cluster before they were seen.
+    // Why: without traffic, simulated minutes pass in seconds. The controller used to move the leaders of a pasted cluster before the user
+    // saw them.
     let (browser, _site) = open(&Options::default())?;
     for pasted in [None, Some("Topic: orders Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 1,2,3")] {
         if let Some(text) = pasted {
@@ -79,7 +81,7 @@ fn time_stands_until_the_first_act() -> Outcome {
 
 #[test]
 fn what_is_unfolded_is_remembered() -> Outcome {
-    // Why: an operator wants the numbers at every visit, and must not have to ask again.
+    // Why: an operator wants the details on every visit, without having to expand them again.
     let (browser, _site) = open_paused()?;
     let watermarks = |count: usize| -> Outcome {
         let seen = words_in_view(&browser)?.split(' ').filter(|word| *word == "hw").count();
@@ -121,7 +123,7 @@ fn without_a_key_both_partitioners_can_be_seen() -> Outcome {
     browser.click("one('button', 'round robin')")?;
     pass(&browser, 1)?;
     browser.wait_for("return one('button', 'round robin').ariaPressed === 'true'")?;
-    ensure(partitions_of_four()? == 4, || "round robin doesn't take turns".into())
+    ensure(partitions_of_four()? == 4, || "round robin does not use every partition".into())
 }
 
 #[test]
@@ -136,7 +138,7 @@ fn the_tools_open_while_a_question_waits_on_a_phone() -> Outcome {
 
 #[test]
 fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
-    // Why: the story ends with doors into the lab, and "Open this in the lab" takes a figure's run along.
+    // Why: the story ends with links into the lab, and "Open this in the lab" opens a figure's run there.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
     let mut player = Player::open(OPENING).map_err(|error| format!("{error}"))?;
@@ -159,7 +161,7 @@ fn the_front_page_links_to_a_language_a_panel_and_a_run() -> Outcome {
 
 #[test]
 fn says_that_it_is_loading() -> Outcome {
-    // Why: on a slow line, an empty drawing looked broken for many seconds.
+    // Why: on a slow connection, the empty drawing looked broken for many seconds.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
     browser.cdp("Network.enable", &json!({}))?;

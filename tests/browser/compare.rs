@@ -1,20 +1,20 @@
-//! Two runs side by side: what would have been different with one thing changed.
+//! Tests of the side-by-side comparison of a run with a twin that has one thing changed.
 
-use kafka_playground::scene::place::Place;
 use super::driver::{Browser, Options};
 use super::runs::open_file;
 use super::{Outcome, ensure, key, open_paused, time, tool, type_line};
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::link;
 use kafka_playground::lab::player::Player;
+use kafka_playground::scene::place::Place;
 use serde_json::json;
 
-/// The leader dies before a follower has the second record, which was acknowledged.
+/// A scenario in which the leader acknowledges the second record and dies before any follower has it.
 pub(super) const LOST: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1 linger.ms=0\n\
     slow 1 2 latency=200ms\nslow 1 3 latency=200ms\nproduce p1 orders value=a\nwait 2s\nsend p1 orders value=b\nwait 20ms\nkill 1\nwait 20s\n\
     start 1\nwait 5s\n";
 
-/// Whether both racks stand there.
+/// A script that returns whether both runs are shown, with the given titles.
 fn both(own: &str, other: &str) -> String {
     format!("return !!one('group', 'A: {own}') && !!one('group', 'B: {other}')")
 }
@@ -26,7 +26,8 @@ fn press_on(browser: &Browser, element: &str) -> Outcome {
 
 #[test]
 fn what_could_have_been_different_is_listed() -> Outcome {
-    // Why: "what if it had been acks=1?" took two runs and a good memory. The list says what would have changed before anybody opens it.
+    // Why: answering "what if it had been acks=1?" used to take two separate runs. The list shows each alternative's effect before the user
+    // opens it.
     let (browser, _site) = open_paused()?;
     tool(&browser, "Compare")?;
     browser.wait_for("return all('button', 'acks=1', section('Change one thing')).some((row) => !row.disabled)")?;
@@ -41,7 +42,7 @@ fn what_could_have_been_different_is_listed() -> Outcome {
 
 #[test]
 fn the_record_that_acks_all_would_have_kept() -> Outcome {
-    // Why: whoever has just lost a record wants to see what would have saved it, and why. By keyboard alone, as everybody can.
+    // Why: a user who has just lost a record wants to see what would have saved it, and why. This must also work by keyboard alone.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
     press_on(&browser, "one('button', 'Tools')")?;
@@ -54,10 +55,10 @@ fn the_record_that_acks_all_would_have_kept() -> Outcome {
     ensure(browser.js("return document.activeElement === section('acks=all')")? == json!(true), || "the focus is lost".into())?;
     let said = browser.js("return section('acks=all').textContent")?;
     let reason = "Only in A does p1 get an ack before the record is committed";
-    ensure(said.as_str().is_some_and(|said| said.contains(reason)), || format!("the first difference is not said: {said}"))?;
+    ensure(said.as_str().is_some_and(|said| said.contains(reason)), || format!("the first difference is not described: {said}"))?;
     let story = "p1 had no ack yet, so it sent the record to broker-2";
-    ensure(said.as_str().is_some_and(|said| said.contains(story)), || format!("it is not said what kept the record: {said}"))?;
-    // The playhead goes from one difference to the next, and both racks with it.
+    ensure(said.as_str().is_some_and(|said| said.contains(story)), || format!("the reason why the record survived is missing: {said}"))?;
+    // The playhead moves from one difference to the next, and both scenes follow it.
     let end = time(&browser)?;
     browser.click("one('button', '0:', section('acks=all'))")?;
     browser.wait_for("return caption().textContent.includes('before the record is committed')")?;
@@ -65,14 +66,14 @@ fn the_record_that_acks_all_would_have_kept() -> Outcome {
     browser.press(&["]"])?;
     let next = time(&browser)?;
     ensure(first < next && next <= end, || format!("the next difference after {first} is at {next}, and the run ends at {end}"))?;
-    // There is one selection. Escape leads back, step by step.
+    // Both runs share one selection. Each Escape goes back one level.
     browser.js("one('group', 'B: ').querySelector('[data-hit^=\"p/\"]').dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return one('region', 'Selected')?.textContent.includes('orders-0')")?;
     browser.press(&[key::ESCAPE])?;
     browser.wait_for("return !!section('acks=all')")?;
     browser.press(&[key::ESCAPE])?;
     browser.wait_for("return !one('group', 'A: ') && !!section('Change one thing')")?;
-    // The other run can take this one's place, which stays in the list.
+    // The twin can replace the current run, which stays in the list of runs.
     browser.js(&format!("playground.seek({end})"))?;
     browser.wait_for("return one('button', 'acks=all', section('Change one thing'))?.disabled === false")?;
     browser.click("one('button', 'acks=all', section('Change one thing'))")?;
@@ -85,7 +86,7 @@ fn the_record_that_acks_all_would_have_kept() -> Outcome {
 
 #[test]
 fn a_list_in_the_past_says_that_it_is_not_the_whole_run() -> Outcome {
-    // Why: a step of "Why?" rewinds to before the loss. There, acks=all seemed to change nothing.
+    // Why: clicking a step of "Why?" rewinds to before the loss, where acks=all appeared to change nothing.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
     browser.js("playground.pause()")?;
@@ -99,7 +100,7 @@ fn a_list_in_the_past_says_that_it_is_not_the_whole_run() -> Outcome {
 
 #[test]
 fn the_run_that_was_clicked_answers() -> Outcome {
-    // Why: this run has lost the record that its twin kept. Whoever clicks it there was told that no broker has it.
+    // Why: this run lost a record that its twin kept. Clicking the record in the twin used to report that no broker has it.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
     type_line(&browser, "twin acks=all")?;
@@ -116,7 +117,7 @@ fn the_run_that_was_clicked_answers() -> Outcome {
     };
     click("B", "[data-offset=\"1\"][data-epoch=\"1\"]")?;
     told(["the same run, acks=all", "It is on broker-"])?;
-    // The words beside a record ask why, of the run they stand in.
+    // Clicking a record's outcome opens "Why?" for the run in which it was clicked.
     click("B", "ol li:last-child button")?;
     told(["the same run, acks=all", "broker-2 appends orders-0@1"])?;
     click("A", "ol li:last-child button")?;
@@ -125,7 +126,7 @@ fn the_run_that_was_clicked_answers() -> Outcome {
 
 #[test]
 fn a_comparison_has_a_link() -> Outcome {
-    // Why: "look, this setting makes the difference" is said to colleagues, who may hold a phone and read Korean.
+    // Why: users share comparisons with colleagues, who may be on a phone and read Korean.
     let (browser, site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
     type_line(&browser, "twin acks=all")?;
@@ -133,11 +134,11 @@ fn a_comparison_has_a_link() -> Outcome {
     browser.wait_for("return one('list', 'Console')?.textContent.includes('lost after ack 0')")?;
     let link = browser.js("return playground.link()")?;
     let other = Browser::start(&Options { language: "ko-KR", size: (360, 780), ..Options::default() })?;
-    other.go(link.as_str().ok_or("a link that is no text")?)?;
+    other.go(link.as_str().ok_or("the link is not a string")?)?;
     other.wait_for(&both("이 실행, acks=1", "같은 실행, acks=all"))?;
-    // One above the other, with the partition that differs alone.
+    // The runs are stacked, and show only the partition that differs.
     let shown = other.js("return ['A', 'B'].map((run) => one('group', run + ': ').querySelectorAll('[data-hit^=\"r/\"]').length)")?;
-    ensure(shown == json!([3, 3]), || format!("the racks have {shown} replicas of a single partition"))?;
+    ensure(shown == json!([3, 3]), || format!("the two runs show {shown} replicas of a single partition"))?;
     let wide = other.js("return document.documentElement.scrollWidth")?;
     ensure(wide == json!(360), || format!("the page is {wide} wide"))?;
     // The command line prints such a link, too.

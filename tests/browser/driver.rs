@@ -40,15 +40,15 @@ struct Driver {
     /// The path of the session, once there is one.
     session: String,
     language: &'static str,
-    /// When this closes, however the program ends, the shell below ends the driver, and Chromium ends with it.
+    /// When this pipe closes, however the test process exits, the `SHELL` script kills chromedriver, and Chromium exits with it.
     _input: ChildStdin,
 }
 
 const SHELL: &str = "chromedriver --port=$0 >/dev/null 2>&1 & cat; kill $!; wait; sleep 1; rm -rf $1";
 
-/// What every script can use to find elements as people know them. `all` takes a role, the beginning of a name, and a place; `one` gives the first of
-/// these. `section` is the part of the page under a heading. `hit` and `hits` find what stands on the scene, by its `data-hit`. `lost` is
-/// the bar's count of records lost after their ack.
+/// JavaScript helpers, available in every script, that find elements by ARIA role and name. `all` takes a role, a name prefix and a root
+/// element; `one` returns the first match. `section` returns the section under a heading. `hit` and `hits` find scene elements by
+/// `data-hit`. `lost` returns the top bar's count of records lost after their ack.
 const FIND: &str = "
     const TAGS = {
         button: 'button, summary', checkbox: 'input[type=checkbox]', columnheader: 'th[scope=col]', combobox: 'select', complementary: 'aside',
@@ -64,10 +64,10 @@ const FIND: &str = "
     const lost = () => parseInt(all('button', '', one('list', 'Cluster health') ?? null).at(-1)?.textContent ?? 0);
     const caption = () => [...document.querySelectorAll('[data-caption]')].find((sentence) => sentence.checkVisibility());";
 
-/// Browsers that no test uses at the moment: to start one and to compile the page in it takes longer than most tests.
+/// A pool of idle browsers. They are reused because starting one and compiling the wasm in it takes longer than most tests.
 static IDLE: Mutex<Vec<Arc<Driver>>> = Mutex::new(Vec::new());
 
-/// A new tab, alone in its browser. Other tests may have used that browser, but on other sites.
+/// A new tab that is the only one in its browser. Earlier tests may have used the browser, but with other origins.
 pub(crate) struct Browser {
     driver: Arc<Driver>,
 }
@@ -163,7 +163,7 @@ impl Driver {
         self.call("POST", &format!("{}{path}", self.session), Some(body))
     }
 
-    /// Closes every tab but a new one.
+    /// Opens a new tab and closes all others.
     fn renew(&self) -> Result<(), String> {
         let old = self.get("/window/handles")?;
         let new = self.post("/window/new", &json!({"type": "tab"}))?;
@@ -188,7 +188,7 @@ impl Browser {
         browser.cdp("Page.bringToFront", &json!({}))?;
         browser.resize(options.size.0, options.size.1)?;
         browser.prefer(options.dark, options.still)?;
-        // What it said in an earlier test.
+        // Discard console messages from an earlier test.
         browser.console()?;
         Ok(browser)
     }
@@ -202,7 +202,7 @@ impl Browser {
         self.post("/goog/cdp/execute", &json!({"cmd": command, "params": parameters}))
     }
 
-    /// Opens an address and waits until it is loaded.
+    /// Navigates to a URL and waits until it has loaded.
     pub(crate) fn go(&self, address: &str) -> Result<(), String> {
         self.post("/url", &json!({"url": address})).map(|_| ())
     }
@@ -232,7 +232,7 @@ impl Browser {
                 return Ok(value);
             }
             if began.elapsed() > PATIENCE {
-                return Err(format!("waited in vain for: {body}\n  the console says: {:?}", self.console()));
+                return Err(format!("timed out waiting for: {body}\n  the console says: {:?}", self.console()));
             }
             std::thread::sleep(Duration::from_millis(40));
         }
@@ -245,7 +245,7 @@ impl Browser {
         self.post(&format!("/element/{id}/click"), &json!({})).map(|_| ()).map_err(|e| format!("clicking {element}: {e}"))
     }
 
-    /// The accessible names of the elements that an expression finds, as the browser tells them to a screen reader.
+    /// The accessible names of the elements that an expression finds, as the browser computes them for screen readers.
     pub(crate) fn names(&self, elements: &str) -> Result<Vec<String>, String> {
         let found = self.js(&format!("return {elements}"))?;
         let ids = found.as_array().into_iter().flatten().filter_map(id);
@@ -253,7 +253,7 @@ impl Browser {
         ids.map(|id| name(id).map(|name| name.as_str().unwrap_or_default().to_owned())).collect()
     }
 
-    /// Opens another tab and goes on in it; the returned one is left open.
+    /// Opens a new tab and switches to it. Returns the handle of the previous tab, which stays open.
     pub(crate) fn new_tab(&self) -> Result<Value, String> {
         let before = self.driver.get("/window")?;
         let next = self.post("/window/new", &json!({"type": "tab"}))?;
@@ -316,7 +316,7 @@ fn id(element: &Value) -> Option<&str> {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // Without a new tab the browser is broken, and ends here.
+        // A browser that cannot open a new tab is broken, so it is not returned to the pool.
         if self.driver.renew().is_ok()
             && let Ok(mut idle) = IDLE.lock()
         {
@@ -325,10 +325,10 @@ impl Drop for Browser {
     }
 }
 
-/// Serving the page under a path, as GitHub Pages does, finds addresses that work only at the root.
+/// The site is served under a subpath, as on GitHub Pages, to catch URLs that only work at the root.
 const BASE: &str = "/some/path/";
 
-/// Serves a folder on a port of loopback until this is dropped.
+/// Serves a folder on a loopback port until it is dropped.
 pub(crate) struct Site {
     /// The front page's address.
     pub(crate) address: String,
@@ -345,7 +345,7 @@ impl Site {
         let port = listener.local_addr().map_err(|e| e.to_string())?.port();
         let is_open = Arc::new(AtomicBool::new(true));
         let (answers, folder) = (is_open.clone(), folder.to_path_buf());
-        // The port stays taken, so that no later site finds what the browser has stored for this one.
+        // The port stays bound after the drop, so that no later site gets the same origin and its browser storage.
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten().filter(|_| answers.load(Ordering::SeqCst)) {
                 let folder = folder.clone();

@@ -1,11 +1,11 @@
-//! The insides of groups, and where keys go, by clicks alone.
+//! Tests of the group views and the Keys view, using only the page's controls.
 
 use super::{Outcome, ensure, open_paused, pass, tool};
 use serde_json::json;
 
 #[test]
 fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
-    // Why: "why does my group stand still?" must be answered by someone who only adds a consumer and looks.
+    // Why: a user must be able to learn why a group stops consuming just by adding a consumer and watching.
     let (browser, _site) = open_paused()?;
     browser.click("one('button', 'group g')")?;
     browser.click("one('button', 'Open', one('region', 'Selected'))")?;
@@ -17,7 +17,7 @@ fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
     let stopped = browser.js("return all('term', 'members stopped').map((term) => term.nextElementSibling.textContent)")?;
     let all = |at: usize| stopped[at].as_str().unwrap_or("").to_owned();
     ensure(all(0) != "none" && all(1) == "none" && all(2) == "none", || format!("members that stopped: {stopped}"))?;
-    // Each member has one sentence, and the arrow keys walk through the bars.
+    // Each member has a one-sentence label, and the arrow keys move between the bars.
     let names = browser.names("all('listitem', '', all('region', '', section('group g'))[0])")?;
     ensure(names.iter().any(|name| name.starts_with("c4 joins, and starts reading after")), || format!("the rows are called {names:?}"))?;
     browser.js("document.querySelector('[data-roam][tabindex=\"0\"]').focus()")?;
@@ -37,7 +37,7 @@ fn a_rebalance_is_shown_under_three_protocols() -> Outcome {
 
 #[test]
 fn pasted_keys_are_placed_by_two_clients() -> Outcome {
-    // Why: the same key in two partitions is found out in production otherwise.
+    // Why: otherwise, users only find out in production that two clients put the same key in different partitions.
     let (browser, _site) = open_paused()?;
     tool(&browser, "Keys")?;
     browser.wait_for("return all('button', '', one('group', 'Keys by partition')).length > 10")?;
@@ -46,8 +46,8 @@ fn pasted_keys_are_placed_by_two_clients() -> Outcome {
                       field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
         browser.js_with(script, &[json!(keys)])
     };
-    // The other clients are folded until one is asked for.
-    ensure(browser.js("return !one('input', 'second client')")? == json!(true), || "it opens on the list of clients".into())?;
+    // The list of other clients is collapsed at first.
+    ensure(browser.js("return !one('input', 'second client')")? == json!(true), || "the list of clients is expanded at first".into())?;
     browser.click("one('button', 'Compare with another client')")?;
     browser.click("all('input', 'second client')[1].closest('label')")?;
     // Java and librdkafka agree on the second key only.
@@ -61,7 +61,7 @@ fn pasted_keys_are_placed_by_two_clients() -> Outcome {
     // The same client twice agrees with itself.
     browser.js("all('input', 'second client')[2].click()")?;
     browser.wait_for("return section('Where do my keys go?').querySelector('p').textContent.startsWith('Both clients agree')")?;
-    // Ten thousand keys are no trouble, and partitions are added in the cluster.
+    // The view handles ten thousand keys, and can add partitions to the cluster.
     paste(&(0..10_000).map(|number| format!("user-{number}\n")).collect::<String>())?;
     browser.wait_for("return /10000 keys/.test(section('Where do my keys go?').querySelector('footer').textContent)")?;
     browser.click("one('button', 'Apply to the cluster')")?;

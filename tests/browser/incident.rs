@@ -1,4 +1,4 @@
-//! A real cluster's past on the page: dropped, read, followed, asked about, and gone on from.
+//! Tests of importing a real cluster's metadata log: the report, "Why?", and continuing as a simulation.
 
 use super::driver::{Browser, Options};
 use super::{Outcome, ensure, open, open_paused};
@@ -11,7 +11,7 @@ fn incidents() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kafka/incidents")
 }
 
-/// Names and contents of a folder, for a script: `[[name, base64], …]`.
+/// The files of a folder as a script argument: `[[name, base64], …]`.
 fn folder(path: &Path) -> Result<Value, String> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(path).map_err(|e| e.to_string())? {
@@ -30,7 +30,7 @@ fn drop_log(browser: &Browser, name: &str) -> Outcome {
     browser.js_with(script, &[folder(&incidents().join(name).join("__cluster_metadata-0"))?]).map(|_| ())
 }
 
-/// What stands under a heading.
+/// The text of the section with this heading.
 fn text(browser: &Browser, heading: &str) -> Result<String, String> {
     let text = browser.wait_for(&format!("return section('{heading}')?.innerText"))?;
     Ok(text.as_str().unwrap_or_default().to_owned())
@@ -45,13 +45,13 @@ fn an_outage_is_told_explained_and_gone_on_from() -> Outcome {
     for said in ["partition may have lost", "07:11:38.262 to 07:12:05.314", "partitions were without a leader", "27.8 s"] {
         ensure(report.contains(said), || format!("no `{said}` in {report}"))?;
     }
-    // The first line leads to the election, and "Why?" names who ordered it.
+    // Clicking the first line seeks to the election, and "Why?" says who triggered it.
     browser.click("one('button', '', one('listitem', '', section('Incident report')))")?;
     browser.wait_for("return one('timer').textContent.startsWith('07:12:24.731')")?;
     browser.press(&["w"])?;
     let why = text(&browser, "partition")?;
     ensure(why.contains("orders-0") && why.contains("An unclean election is started manually"), || why.clone())?;
-    // The simulation has the leader of that instant, and the brokers that were away.
+    // The simulation starts with the leaders of that instant, and with the same brokers down.
     browser.click("one('button', 'Go on from here')")?;
     browser.wait_for("return hits('b').length > 0 && playground.state().topics.orders?.length === 3")?;
     let described = browser.js("return playground.apply('describe topic orders')")?.to_string();
@@ -60,7 +60,7 @@ fn an_outage_is_told_explained_and_gone_on_from() -> Outcome {
 
 #[test]
 fn a_past_in_korean_on_a_telephone() -> Outcome {
-    // Why: whoever is on call reads the report on a phone.
+    // Why: an on-call engineer reads the report on a phone.
     let (browser, _site) = open(&Options { size: (360, 780), language: "ko-KR", ..Options::default() })?;
     drop_log(&browser, "lost-orders")?;
     let report = text(&browser, "장애 보고서")?;
@@ -71,7 +71,7 @@ fn a_past_in_korean_on_a_telephone() -> Outcome {
 
 #[test]
 fn wasm_reads_the_same_states() -> Outcome {
-    // Why: the page must not tell another truth than the command line.
+    // Why: the page and the command line must derive the same states from a log.
     let (browser, _site) = open_paused()?;
     let read =
         "const files = Object.fromEntries(arguments[0].map(([name, text]) => [name, Uint8Array.from(atob(text), (c) => c.charCodeAt(0))]));

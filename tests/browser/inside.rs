@@ -1,10 +1,10 @@
-//! Opened things: clicks alone answer what people ask about clients.
+//! Tests of the inside views of transactions and share groups, using only the page's controls.
 
 use super::driver::Browser;
 use super::{Outcome, ensure, open_paused, pass, tool};
 use serde_json::json;
 
-/// Fills the form that begins with a heading, and sends it.
+/// Fills in and submits the form with this heading.
 fn fill(browser: &Browser, heading: &str, fields: &[(&str, &str)]) -> Outcome {
     tool(browser, "Add")?;
     let script = "const form = one('heading', arguments[0]).closest('form'); \
@@ -33,7 +33,7 @@ fn one_transaction_is_committed_and_one_aborted() -> Outcome {
             .wait_for("const inside = section('partition orders-1'); return all('button', '', inside).filter((record) => record.ariaLabel?.endsWith('undecided')).length > 0 && !!inside.querySelector('[title^=open]')")?;
         let said = browser.js("return caption().textContent")?;
         ensure(said.as_str().is_some_and(|said| said.starts_with("pay hides 1 offset of orders-1")), || format!("it says {said}"))?;
-        // The producer is a click away, and time goes on under the open partition.
+        // The partition view links to the producer, and stays open while time advances.
         browser.js("one('button', 'pay', section('partition orders-1')).click()")?;
         browser.wait_for("return !!one('button', 'Commit')")?;
         browser.js(&format!("one('button', '{end}').click()"))?;
@@ -54,14 +54,14 @@ fn one_transaction_is_committed_and_one_aborted() -> Outcome {
     ensure(aborted == json!(1), || format!("{aborted} records were aborted"))
 }
 
-/// A script about the records of the opened share group that are in a state.
+/// A script that finds the open share group's records in `state`. `rest` is appended to the resulting array expression.
 fn records(state: &str, rest: &str) -> String {
     format!("return all('button', '', section('group mailers')).filter((record) => record.ariaLabel?.includes(', {state},')){rest}")
 }
 
 #[test]
 fn a_shared_record_is_delivered_twice() -> Outcome {
-    // Why: "why did my group get this record again?" The answer is who had it, for how long, and how that ended.
+    // Why: users ask why their group got a record again. The view shows which member held it, for how long, and how each delivery ended.
     let (browser, _site) = open_paused()?;
     fill(&browser, "Add a consumer", &[("name", "s1"), ("group", "mailers"), ("group.protocol", "share")])?;
     pass(&browser, 20)?;
@@ -70,11 +70,11 @@ fn a_shared_record_is_delivered_twice() -> Outcome {
     browser.click("one('button', 'Open', one('region', 'Selected'))")?;
     browser.wait_for("return !!one('button', 'Answer by hand')")?;
     browser.click("one('button', 'Answer by hand')")?;
-    // The consumer leaves, then joins again. What is sent while nobody is in the group is never delivered.
+    // The consumer leaves and rejoins. Records sent while the group is empty are never delivered.
     pass(&browser, 1)?;
     pass(&browser, 20)?;
     browser.wait_for("return !one('button', 'Answer by hand')")?;
-    // Only the scene has the button that sends.
+    // The Send button is only in the cluster view.
     browser.click("one('button', 'Cluster', section('group mailers'))")?;
     browser.click("one('button', 'Send')")?;
     pass(&browser, 2)?;
@@ -86,7 +86,7 @@ fn a_shared_record_is_delivered_twice() -> Outcome {
     let words = "return all('columnheader', '', section('group mailers')).map((step) => step.innerText.split('\\n')[0])";
     let ends = browser.js(words)?;
     ensure(ends == json!(["delivery 1", "released", "delivery 2"]), || format!("the deliveries are {ends}"))?;
-    // The keys do what the buttons do.
+    // The keyboard shortcuts have the same effect as the buttons.
     browser.js(&records("acquired", "[0].click()"))?;
     browser.press(&["a"])?;
     pass(&browser, 2)?;

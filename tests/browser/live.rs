@@ -1,4 +1,4 @@
-//! The page follows the cluster that its server runs for real applications.
+//! Tests of live mode, in which the page follows the cluster that its server runs for real applications.
 
 use crate::driver::{Browser, Options};
 use crate::served::Cluster;
@@ -7,7 +7,7 @@ use serde_json::json;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-/// What the bar over the scene says, if there is one.
+/// A JavaScript expression for the text of the notice bar above the scene; empty if there is no bar.
 const BAR: &str = "((one('note') ?? one('alert'))?.textContent ?? '')";
 
 fn open(cluster: &Cluster) -> Result<Browser, String> {
@@ -17,7 +17,7 @@ fn open(cluster: &Cluster) -> Result<Browser, String> {
     Ok(browser)
 }
 
-/// Connects as a client of Kafka does: it asks which versions the broker knows.
+/// Connects like a Kafka client, by sending an ApiVersions request.
 fn connect(cluster: &Cluster, client: &str) -> Result<TcpStream, String> {
     let mut request = vec![0, 18, 0, 0, 0, 0, 0, 7, 0, client.len() as u8];
     request.extend(client.as_bytes());
@@ -29,7 +29,7 @@ fn connect(cluster: &Cluster, client: &str) -> Result<TcpStream, String> {
 
 #[test]
 fn everybody_sees_what_somebody_clicks() -> Outcome {
-    // Why: a click breaks the cluster under real applications, not a copy on the page, and a colleague watches in another window.
+    // Why: a click must affect the server's cluster and not a copy on the page, and a colleague may be watching in another window.
     let cluster = Cluster::start()?;
     let browser = open(&cluster)?;
     let first = browser.new_tab()?;
@@ -43,17 +43,17 @@ fn everybody_sees_what_somebody_clicks() -> Outcome {
     browser.reload()?;
     browser.wait_for(STANDS)?;
     browser.wait_for(is_killed)?;
-    // The console talks to the same cluster, and its answer comes back.
+    // Console commands go to the same cluster, and their responses come back.
     let told = browser.js("return playground.apply('describe brokers')")?;
     ensure(told.to_string().contains("1 active"), || format!("the cluster says {told}"))?;
-    // The server's fingerprint has been compared by now, or is soon.
+    // By this time the page has compared its fingerprint with the server's, or is about to.
     browser.wait_for("return playground.state().time > 8_000_000")?;
     ensure(browser.js(&format!("return {BAR}"))? == json!(""), || "the page is not live".into())
 }
 
 #[test]
 fn the_past_stands_still_while_the_cluster_goes_on() -> Outcome {
-    // Why: people look back at what their application went through, and must neither stop it nor lose the way to it.
+    // Why: users look back at what happened to their application. That must not stop the cluster, and they must be able to return to live.
     let cluster = Cluster::start()?;
     let browser = open(&cluster)?;
     browser.wait_for("return playground.state().time > 3_000_000")?;
@@ -63,14 +63,14 @@ fn the_past_stands_still_while_the_cluster_goes_on() -> Outcome {
     browser.wait_for("const { time, end } = playground.state(); return end > time + 1_000_000")?;
     ensure(browser.js("return playground.state().time")? == stood, || "the playhead moved".into())?;
 
-    // What is done here is a simulation.
+    // A command issued in the past starts a local simulation.
     browser.js("playground.apply('kill 1')")?;
     browser.wait_for("return !!one('button', 'Runs: Simulation: kill 1')")?;
     browser.click("one('button', 'Back to live')")?;
     browser.wait_for("return playground.state().brokers[1].running && !playground.state().brokers[2].paused")?;
     browser.wait_for(&format!("return {BAR} === ''"))?;
 
-    // R shows again what has just happened, and goes on to live by itself.
+    // R replays the latest events, and playback then returns to live.
     browser.js("playground.apply('kill 3')")?;
     browser.wait_for("return !playground.state().brokers[3].running")?;
     browser.press(&["r"])?;
@@ -81,7 +81,7 @@ fn the_past_stands_still_while_the_cluster_goes_on() -> Outcome {
 
 #[test]
 fn the_first_application_makes_room() -> Outcome {
-    // Why: whoever starts a cluster first needs its address, and then the room for what his application does.
+    // Why: a user who starts a cluster first needs its address, and then needs that space to watch the application.
     let cluster = Cluster::start()?;
     let browser = open(&cluster)?;
     browser.wait_for(&format!("return section('Connect your application')?.textContent.includes('{}')", cluster.bootstrap))?;

@@ -1,4 +1,4 @@
-//! Questions on the page: each is opened, answered and decided, in both languages.
+//! Tests of the questions on the page: each is opened, answered and judged, in both languages.
 
 use super::driver::{Browser, Options, key};
 use super::{Outcome, STANDS, ensure, open, state};
@@ -29,7 +29,7 @@ fn question(folder: &str) -> Result<(Question, Run), String> {
     Ok((question, run))
 }
 
-/// The page for somebody who wants less motion: a guess leads to the outcome at once.
+/// Browser options with reduced motion, so that a guess shows the outcome immediately.
 fn still(language: &'static str) -> Options {
     Options { language, still: true, ..Options::default() }
 }
@@ -52,13 +52,13 @@ fn text(browser: &Browser, element: &str) -> Result<String, String> {
 
 #[test]
 fn every_question_runs_to_its_end() -> Outcome {
-    // Why: the browser has to decide as the native check of the shelf does.
+    // Why: the browser must judge each question as the native check of the questions does.
     answer_all("en-US", Lang::En)
 }
 
 #[test]
 fn every_question_runs_to_its_end_in_korean() -> Outcome {
-    // Why: it has to say so in the reader's language.
+    // Why: the result must be shown in the user's language.
     answer_all("ko-KR", Lang::Ko)
 }
 
@@ -75,7 +75,7 @@ fn answer_all(language: &'static str, lang: Lang) -> Outcome {
         browser.wait_for(&format!("return caption()?.textContent === {}", json!(ask)))?;
         let intro = question.words(lang).get("intro").unwrap_or_default().text();
         let taught = [text(&browser, TITLE)?, text(&browser, "document.querySelector('[data-intro]')")?];
-        ensure(taught == [entry.title(lang), &intro], || format!("{}: above the question stands {taught:?}", place()))?;
+        ensure(taught == [entry.title(lang), &intro], || format!("{}: the text above the question is {taught:?}", place()))?;
         let options = browser.wait_for(ASKS)?;
         ensure(options == json!(question.options().len()), || format!("{}: {options} answers", place()))?;
         browser
@@ -83,27 +83,27 @@ fn answer_all(language: &'static str, lang: Lang) -> Outcome {
         browser.wait_for(TOLD)?;
         let expected = run.right.map(|right| question.label(lang, right).text()).unwrap_or_default();
         let right = text(&browser, "document.querySelector('[data-right] > span:last-child')")?;
-        ensure(right == expected, || format!("{}: `{right}` proves right, natively `{expected}`", place()))?;
+        ensure(right == expected, || format!("{}: the right answer is `{right}`, but natively `{expected}`", place()))?;
         let why = question.words(lang).get("why").unwrap_or_default().text();
         let said = text(&browser, "one('status')")?;
         ensure(said.ends_with(&why) && said.contains(&expected), || format!("{}: the live region says `{said}`", place()))?;
         ensure(!text(&browser, "document.querySelector('aside details ol')")?.is_empty(), || format!("{}: no steps", place()))?;
-        // Every square of "Try it" comes to an end.
+        // Every case of "Try it" finishes.
         browser.wait_for("return !document.querySelector('aside [aria-busy=true]')")?;
         let next = [Word::NextQuestion, Word::BackToMyRun].map(|word| word.of(lang));
         browser.click(&format!("one('button', '{}') ?? one('button', '{}')", next[0], next[1]))?;
     }
-    // The last button leads back to the run before.
+    // The last button returns to the previous run.
     browser.wait_for("return !document.querySelector('[data-question]') && !!playground.state().consumers.c3")?;
     ensure(
         text(&browser, &format!("one('button', '{}')", Word::Questions.of(lang)))?.ends_with(&format!(" {0}/{0}", entries()?.len())),
-        || "every question counts as answered".into(),
+        || "not every question counts as answered".into(),
     )?;
     let said = browser.console()?;
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
-/// The first question as a screen reader tells it: what it says by itself, and the names of what can be reached.
+/// The first question as a screen reader presents it: the live region's announcements and the names of the buttons, in order.
 const STORY: [&str; 6] = [
     "The producer p1 writes records to a broker, and consumers read them. Each box is a record, and the number in it is its offset. \
      c1 (billing) has read offsets 0 and 1. Now c2 (shipping) starts from the beginning. What will it find?",
@@ -117,7 +117,7 @@ const STORY: [&str; 6] = [
 
 #[test]
 fn a_question_by_keyboard_alone() -> Outcome {
-    // Why: whoever can't point answers too, and what a screen reader says in order has to tell the story.
+    // Why: users without a pointer answer questions too, and a screen reader's output must make sense in the order it is spoken.
     let (browser, _site) = open(&still("en-US"))?;
     browser.js(
         "window.heard = []; const region = document.querySelector('[role=status]'); \
@@ -133,19 +133,19 @@ fn a_question_by_keyboard_alone() -> Outcome {
     }
     browser.press(&[key::ENTER])?;
     browser.wait_for(ASKS)?;
-    ensure(browser.js("return document.activeElement === caption()")? == json!(true), || "the focus is on the question".into())?;
+    ensure(browser.js("return document.activeElement === caption()")? == json!(true), || "the focus is not on the question".into())?;
     let answers = browser.names("all('button', '', one('group', 'Your guess'))")?;
     browser.press(&["1"])?;
     browser.wait_for(TOLD)?;
     let heard = browser.js("return heard.map((said) => said.trim())")?;
     let heard: Vec<&str> = heard.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-    let [asked, told] = heard[..] else { return Err(format!("heard: {heard:#?}")) };
+    let [asked, told] = heard[..] else { return Err(format!("announcements: {heard:#?}")) };
     let mut story = vec![asked.to_owned()];
     story.extend(answers);
     story.push(told.to_owned());
     story.extend(browser.names("all('button', '', one('group', 'Your guess'))")?);
-    ensure(story == STORY, || format!("it tells: {story:#?}"))?;
-    // Enter leads on, Esc back to the run that the person came from.
+    ensure(story == STORY, || format!("the screen reader output is: {story:#?}"))?;
+    // Enter opens the next question, and Escape returns to the user's previous run.
     browser.press(&[key::ENTER])?;
     browser.wait_for("return /four records/.test(caption()?.textContent) && !document.querySelector('[data-question=decided]')")?;
     browser.press(&["\u{e00c}"])?;
@@ -154,7 +154,7 @@ fn a_question_by_keyboard_alone() -> Outcome {
 
 #[test]
 fn on_a_phone_the_whole_answer_stands_under_the_scene() -> Outcome {
-    // Why: what stands only in the sheet is not seen there, and numbers on the scene mean nothing without their list.
+    // Why: on a phone, text that is only in the sheet goes unseen, and step numbers on the scene mean nothing without their list.
     let (browser, _site) = open(&Options { size: (390, 664), ..still("en-US") })?;
     browser.press(&["q"])?;
     shelf_is_open(&browser)?;
@@ -169,7 +169,7 @@ fn on_a_phone_the_whole_answer_stands_under_the_scene() -> Outcome {
         ensure(shown.as_str().is_some_and(|shown| shown.contains(&words)), || format!("`{key}` is missing in {shown}"))?;
     }
     let has_numbers = "[...document.querySelectorAll('[data-step]')].some((number) => number.getBoundingClientRect().width > 0)";
-    ensure(browser.js(&format!("return {has_numbers}"))? == json!(false), || "numbers stand without their list".into())?;
+    ensure(browser.js(&format!("return {has_numbers}"))? == json!(false), || "step numbers are shown without their list".into())?;
     browser.click("one('button', 'Look closer')")?;
     browser.click("document.querySelector('aside summary')")?;
     browser.wait_for(&format!("return {has_numbers}")).map(|_| ())
@@ -177,7 +177,8 @@ fn on_a_phone_the_whole_answer_stands_under_the_scene() -> Outcome {
 
 #[test]
 fn nothing_is_given_away_and_acts_leave_the_question() -> Outcome {
-    // Why: a timeline that shows the outcome makes the guess worthless, and who tries something must not lose the question.
+    // Why: a timeline that shows the outcome makes the guess worthless, and a user who tries a command must be able to return to the
+    // question.
     let (browser, _site) = open(&still("en-US"))?;
     open_shelf(&browser)?;
     browser.js(OPEN_ACKS)?;
@@ -185,19 +186,19 @@ fn nothing_is_given_away_and_acts_leave_the_question() -> Outcome {
     let asked = state(&browser)?["time"].clone();
     ensure(!text(&browser, "one('group', 'Timeline')")?.contains("start 1"), || "the timeline shows what comes next".into())?;
     browser.press(&[key::RIGHT])?;
-    ensure(state(&browser)?["time"] == asked, || "a step leads behind the question".into())?;
+    ensure(state(&browser)?["time"] == asked, || "stepping moved past the question".into())?;
     browser.js("playground.apply('start 1')")?;
     browser.wait_for("return !document.querySelector('[data-question]')")?;
     browser.press(&["q"])?;
     browser.wait_for("return !!document.querySelector('[data-folder]')")?;
     browser.js(OPEN_ACKS)?;
     browser.wait_for(ASKS)?;
-    ensure(state(&browser)?["time"] == asked, || "the question is as it was".into())
+    ensure(state(&browser)?["time"] == asked, || "the question reopened at another time".into())
 }
 
 #[test]
 fn a_link_leads_to_the_question() -> Outcome {
-    // Why: a teacher puts it on a slide. Whoever follows it has to be asked, not to be shown a run without a word.
+    // Why: a teacher puts the link on a slide. A student who follows it must see the question, not an unexplained run.
     let (browser, _site) = open(&still("en-US"))?;
     open_shelf(&browser)?;
     browser.js(OPEN_ACKS)?;
@@ -206,14 +207,14 @@ fn a_link_leads_to_the_question() -> Outcome {
     browser.wait_for(TOLD)?;
     let link = browser.js("return playground.link()")?;
     let other = Browser::start(&still("ko-KR"))?;
-    other.go(link.as_str().ok_or("a link that is no text")?)?;
+    other.go(link.as_str().ok_or("the link is not a string")?)?;
     other.wait_for(ASKS).map(|_| ())
 }
 
 #[test]
 fn a_lesson_opens_from_a_link_and_from_a_file() -> Outcome {
-    // Why: a teacher has no site of their own. The class gets one question after another, in the one language that there is.
-    // A question without an intro may have its answer in its title.
+    // Why: teachers have no site of their own. The class gets the questions in order, in the only language that the lesson has. A question
+    // without an intro hides its title at first, because the title may reveal the answer.
     let file = |folder: &str, file: &str| std::fs::read_to_string(shelf().join(folder).join(file)).map_err(|e| e.to_string());
     let mut lesson = String::new();
     for folder in ["leader-writes", "order"] {
@@ -249,7 +250,7 @@ fn a_lesson_opens_from_a_link_and_from_a_file() -> Outcome {
 
 #[test]
 fn other_values_are_tried_by_keyboard() -> Outcome {
-    // Why: one unlucky run looks like a rule. The squares around it show how large the risk is, also to those who can't point.
+    // Why: one unlucky run looks like a rule. The grid of similar cases shows how large the risk is, and must work without a pointer.
     let (browser, _site) = open(&still("en-US"))?;
     open_shelf(&browser)?;
     browser.js(OPEN_ACKS)?;
@@ -271,7 +272,7 @@ fn other_values_are_tried_by_keyboard() -> Outcome {
 
 #[test]
 fn after_the_answer_both_runs_stand_side_by_side() -> Outcome {
-    // Why: "it is gone for good" leads to "and with acks=all?". Whoever has seen that goes on with the questions.
+    // Why: after seeing a record lost, users ask "and with acks=all?". After the comparison they continue with the questions.
     let (browser, _site) = open(&still("en-US"))?;
     open_shelf(&browser)?;
     browser.js(OPEN_ACKS)?;
@@ -286,7 +287,7 @@ fn after_the_answer_both_runs_stand_side_by_side() -> Outcome {
 
 #[test]
 fn a_question_opens_again_without_a_network() -> Outcome {
-    // Why: the page works in a train, and so should the question that somebody left there.
+    // Why: the page works offline, and so should a question that the user has already opened.
     let (browser, site) = open(&still("en-US"))?;
     browser.js("return navigator.serviceWorker.ready.then(() => true)")?;
     browser.reload()?;
@@ -298,14 +299,16 @@ fn a_question_opens_again_without_a_network() -> Outcome {
     browser.reload()?;
     browser.wait_for(STANDS)?;
     open_shelf(&browser)?;
-    ensure(text(&browser, "document.querySelector('[data-folder]')")?.ends_with("waiting"), || "the question waits".into())?;
+    ensure(text(&browser, "document.querySelector('[data-folder]')")?.ends_with("waiting"), || {
+        "the question is not marked as waiting".into()
+    })?;
     browser.click("document.querySelector('[data-folder]')")?;
     browser.wait_for(ASKS).map(|_| ())
 }
 
 #[test]
 fn a_newcomer_is_asked_about_their_own_broker() -> Outcome {
-    // Why: many fail a broker first, before they send anything. They need the same question, and hints that lead on.
+    // Why: many users kill a broker before they send anything. They need the same question, and hints for the next step.
     let (browser, _site) = open(&Options::default())?;
     browser.js("hits('power')[0].dispatchEvent(new MouseEvent('click', { bubbles: true }))")?;
     browser.wait_for("return document.querySelectorAll('[data-target]').length === 2 && !playground.state().playing")?;

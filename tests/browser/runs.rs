@@ -1,4 +1,4 @@
-//! Saved runs: reloading, undoing, links and files restore them, and the page works inside another one.
+//! Tests that reloads, undo, links and files restore saved runs, and that the page works in an iframe.
 
 use super::driver::{Browser, Options, Site};
 use super::{Outcome, SECOND, STANDS, ensure, is_as_natively, open_paused, pass, state, tool};
@@ -7,13 +7,13 @@ use kafka_playground::lab::player::Player;
 use kafka_playground::sim::EPOCH;
 use serde_json::{Value, json};
 
-/// The whole state at the end of the run.
+/// Seeks to the end of the run and returns the state there.
 fn end(browser: &Browser) -> Result<Value, String> {
     browser.js("playground.seek(playground.state().end)")?;
     state(browser)
 }
 
-/// The names in the list of runs.
+/// A script that returns the names in the list of runs.
 const NAMES: &str = "return all('listitem', '', section('Runs')).map((run) => run.querySelector('button').title)";
 
 /// Sends a record, kills a broker and goes back a little. Returns the state there.
@@ -33,7 +33,7 @@ fn open_list(browser: &Browser) -> Outcome {
 
 #[test]
 fn a_reload_goes_on_with_the_run() -> Outcome {
-    // Why: closing the tab by mistake must not cost people their work, nor what they were looking at.
+    // Why: closing the tab by mistake must not lose the user's run, playhead or selection.
     let (browser, _site) = open_paused()?;
     let before = go_into_the_past(&browser)?;
     browser.press(&["b", "b"])?;
@@ -42,7 +42,7 @@ fn a_reload_goes_on_with_the_run() -> Outcome {
     browser.wait_for(STANDS)?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     let after = state(&browser)?;
-    ensure(before == after, || format!("a reload made of\n{before}\nthis:\n{after}"))?;
+    ensure(before == after, || format!("a reload changed\n{before}\nto\n{after}"))?;
     let last = end(&browser)?;
     ensure(last["time"] == before["end"] && last["brokers"]["2"]["running"] == json!(false), || format!("the run ends with {last}"))
 }
@@ -67,7 +67,7 @@ fn three_undos_lose_nothing() -> Outcome {
     browser.js("all('listitem', '', section('Runs'))[1].querySelector('button').click()")?;
     browser.wait_for("return !playground.state().brokers['2'].running")?;
     let again = state(&browser)?;
-    ensure(before == again, || format!("three undos made of\n{before}\nthis:\n{again}"))
+    ensure(before == again, || format!("three undos changed\n{before}\nto\n{again}"))
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn acting_in_the_past_starts_a_branch() -> Outcome {
 
 #[test]
 fn the_browser_s_back_leads_to_the_run_before() -> Outcome {
-    // Why: it is what people press when they went where they didn't want to go.
+    // Why: users press Back when they end up somewhere unexpected.
     let (browser, _site) = open_paused()?;
     pass(&browser, 10)?;
     browser.js("playground.seek(playground.state().time - 8_000_000); playground.apply('kill 1')")?;
@@ -114,7 +114,7 @@ fn the_browser_s_back_leads_to_the_run_before() -> Outcome {
 
 #[test]
 fn two_tabs_keep_their_own_runs() -> Outcome {
-    // Why: people compare two runs side by side, and whichever tab saved last must not take the other one's place.
+    // Why: users compare runs in two tabs, and the tab that saved last must not overwrite the other tab's run.
     let (browser, site) = open_paused()?;
     let running = "return ['1', '2'].map((id) => playground.state().brokers[id].running)";
     browser.js("playground.apply('kill 1')")?;
@@ -122,7 +122,7 @@ fn two_tabs_keep_their_own_runs() -> Outcome {
     let first = browser.new_tab()?;
     browser.go(&site.lab())?;
     browser.wait_for(STANDS)?;
-    ensure(browser.js(running)? == json!([false, true]), || "a new tab goes on with the last run".into())?;
+    ensure(browser.js(running)? == json!([false, true]), || "a new tab did not restore the last run".into())?;
     browser.js("playground.apply('kill 2')")?;
     browser.wait_for("return Object.keys(localStorage).some((key) => localStorage[key].includes('kill 2'))")?;
     browser.go_to_tab(&first)?;
@@ -138,7 +138,7 @@ fn two_tabs_keep_their_own_runs() -> Outcome {
 
 #[test]
 fn a_full_storage_is_said_once() -> Outcome {
-    // Why: private windows and full disks store nothing, and the page must work without it.
+    // Why: private windows and full disks store nothing, and the page must work without storage.
     let (browser, _site) = open_paused()?;
     browser.js("Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError') }")?;
     browser.js("playground.apply('kill 1')")?;
@@ -177,13 +177,13 @@ pub(super) fn open_file(browser: &Browser, name: &str, scenario: &str) -> Outcom
 
 #[test]
 fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> Outcome {
-    // Why: somebody's own application stands still. Its card must speak as its log does, and say why.
+    // Why: the user's own application has stalled. Its card must show the same error as its log, and explain the cause.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "A broker is killed", include_str!("../clients/killed.txt"))?;
     browser.js("playground.seek(13_000_000)")?;
     let card = "hits('outside').find((card) => card.textContent.includes('checkout-service'))";
     browser.wait_for(&format!("return !!{card}?.textContent.includes('NETWORK_EXCEPTION')"))?;
-    ensure(browser.js("return !!one('button', 'Send')")? == json!(false), || "a real client can't be told to send".into())?;
+    ensure(browser.js("return !!one('button', 'Send')")? == json!(false), || "a real client's card has a Send button".into())?;
     browser.click("one('button', 'checkout-service')")?;
     browser.wait_for("return !!one('heading', 'Why does no ack come?', one('region', 'Selected'))")?;
     let chain = browser.js(super::CHAIN)?.to_string();
@@ -199,7 +199,7 @@ fn an_application_without_acks_leads_to_the_broker_that_was_killed() -> Outcome 
 
 #[test]
 fn a_recorded_run_of_a_stock_client_is_explained() -> Outcome {
-    // Why: somebody's own application has lost records, and the page must tell the same story as the server that saw it.
+    // Why: the user's own application has lost records, and the page must replay the same run as the server that recorded it.
     let (browser, _site) = open_paused()?;
     let recording = include_str!("../clients/cut-off.txt");
     let mut native = Player::open(recording).map_err(|error| format!("{error}"))?.lab;
@@ -223,7 +223,7 @@ fn a_recorded_run_of_a_stock_client_is_explained() -> Outcome {
 
 #[test]
 fn a_finished_run_opens_with_its_broken_promises() -> Outcome {
-    // Why: a build has failed, and its author opens what it left behind to see what went wrong first.
+    // Why: after a failed build, its author opens the recorded run to see what went wrong first.
     let scenario =
         "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3\npromise stored-once\npromise nothing-lost
 producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsend p1 orders value=b\nwait 10s\nheal\nwait 20s\n";
@@ -232,7 +232,7 @@ producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsen
     let (browser, _site) = open_paused()?;
     open_file(&browser, "failed", scenario)?;
     browser.wait_for("return !!section('1 of 2 promises broken')")?;
-    ensure(super::time(&browser)? == worst, || format!("it doesn't stand at its worst moment, {worst}"))?;
+    ensure(super::time(&browser)? == worst, || format!("the playhead is not at the worst moment, {worst}"))?;
     browser.js("playground.seek(playground.state().end)")?;
     browser.click("one('button', 'No acknowledged record is lost', section('1 of 2 promises broken'))")?;
     browser.wait_for(&format!("return playground.state().time === {worst}")).map(|_| ())
@@ -240,20 +240,20 @@ producer p1 acks=1\nproduce p1 orders value=a\ncut 1 2\ncut 1 3\ncut 1 3001\nsen
 
 #[test]
 fn a_link_opens_the_same_state_elsewhere() -> Outcome {
-    // Why: whoever finds something shows it to a colleague, who has a browser of their own.
+    // Why: users share their findings with colleagues, who use a different browser.
     let (browser, _site) = open_paused()?;
     let before = go_into_the_past(&browser)?;
     browser.press(&["b", "b"])?;
     browser.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     let link = browser.js("return playground.link()")?;
-    let link = link.as_str().ok_or("a link that is no text")?;
+    let link = link.as_str().ok_or("the link is not a string")?;
     let other = Browser::start(&Options::default())?;
     other.go(link)?;
     other.wait_for(STANDS)?;
     other.wait_for("return one('region', 'Selected')?.querySelector('h2').textContent.includes('broker-2')")?;
     let there = state(&other)?;
-    ensure(before == there, || format!("the link made of\n{before}\nthis:\n{there}"))?;
-    // One that was cut off is refused, and leaves everything as it was.
+    ensure(before == there, || format!("the link changed\n{before}\nto\n{there}"))?;
+    // A truncated link is rejected and changes nothing.
     other.js_with("location.hash = arguments[0]", &[json!(&link[link.find('#').unwrap_or(0)..link.len() - 30])])?;
     other.wait_for("return !!one('alert', 'This link cannot be read.')")?;
     ensure(state(&other)? == there, || "a link that can't be read changed something".into())
@@ -261,7 +261,7 @@ fn a_link_opens_the_same_state_elsewhere() -> Outcome {
 
 #[test]
 fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
-    // Why: whoever opens a paused picture must learn what it is, and their own work must not drown in copies of it.
+    // Why: a user who opens a paused run must see what it is, and opening the link again must not fill the list of runs with copies.
     let (browser, _site) = open_paused()?;
     pass(&browser, 2)?;
     open_list(&browser)?;
@@ -270,7 +270,7 @@ fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
     browser.press(&["M", "i", "n", "e", super::key::ENTER])?;
     browser.wait_for("return !!one('button', 'Runs: Mine')")?;
     let link = browser.js("return playground.link()")?;
-    let link = link.as_str().ok_or("a link that is no text")?;
+    let link = link.as_str().ok_or("the link is not a string")?;
     let other = Browser::start(&Options::default())?;
     other.go(link)?;
     other.wait_for(STANDS)?;
@@ -287,17 +287,17 @@ fn a_link_says_what_it_shows_and_is_one_run() -> Outcome {
 
 #[test]
 fn a_cluster_is_another_run_wherever_it_is_typed() -> Outcome {
-    // Why: a line that the console takes must not be refused by a script that uses the same language.
+    // Why: the JavaScript API uses the same language as the console, so it must accept the same lines.
     let (browser, _site) = open_paused()?;
     browser.js("return playground.apply('cluster brokers=1\\ntopic small partitions=1')")?;
     browser.wait_for("return hits('b').length === 1 && !!playground.state().topics.small")?;
     open_list(&browser)?;
-    ensure(browser.js(NAMES)? == json!(["New cluster", "Opening scene"]), || "the run before is gone".into())
+    ensure(browser.js(NAMES)? == json!(["New cluster", "Opening scene"]), || "the previous run is gone".into())
 }
 
 #[test]
 fn a_frame_shrinks_its_scene() -> Outcome {
-    // Why: a teacher puts it on a slide, where nobody can scroll to Play.
+    // Why: a teacher embeds the page in a slide, where the Play button cannot be scrolled into view.
     let site = Site::serve(&super::site())?;
     let browser = Browser::start(&Options::default())?;
     browser.go(&format!("{}?embed", site.lab()))?;
@@ -315,7 +315,7 @@ fn a_frame_shrinks_its_scene() -> Outcome {
 
 #[test]
 fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
-    // Why: a blog or a course shows a run within its own text, and the page's security policy must not stand in the way.
+    // Why: blogs and courses embed runs in their text, and the page's content security policy must allow that.
     let site = Site::serve(&super::site())?;
     let busy = Player::open(include_str!("../busy.txt")).map_err(|error| format!("{error}"))?;
     let folder = std::env::temp_dir().join(format!("kafka-playground-frame-{}", std::process::id()));
@@ -333,10 +333,10 @@ fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
     let events =
         |least: i64| format!("return heard.flatMap((message) => message.events ?? []).filter((event) => event.time >= {least}).length");
     std::thread::sleep(std::time::Duration::from_millis(500));
-    ensure(browser.js(&events(0))? == json!(0), || "time runs before anybody asks".into())?;
+    ensure(browser.js(&events(0))? == json!(0), || "playback started before the parent page requested it".into())?;
     let post = |message: Value| browser.js_with("frames[0].postMessage(arguments[0], '*')", &[message]);
     post(json!({"playground": "seek", "time": 15 * SECOND}))?;
-    // Its producer sends a record every three seconds.
+    // The scenario's producer sends a record every three seconds.
     browser.wait_for(&events(11 * SECOND))?;
     post(json!({"playground": "play"}))?;
     browser.wait_for(&events(15 * SECOND))?;
@@ -348,7 +348,7 @@ fn a_frame_shows_the_scene_and_obeys_the_page_around_it() -> Outcome {
 
 #[test]
 fn a_name_that_no_link_could_hold_is_refused() -> Outcome {
-    // Why: such a client was added, and from then on the run could be neither shared nor restored.
+    // Why: such a client used to be accepted, after which the run could be neither shared nor restored.
     let (browser, _site) = open_paused()?;
     tool(&browser, "Add")?;
     browser.wait_for("return !!one('heading', 'Add a producer')")?;
@@ -357,5 +357,5 @@ fn a_name_that_no_link_could_hold_is_refused() -> Outcome {
     )?;
     browser.wait_for("return all('alert').some((why) => why.textContent.includes('old service'))")?;
     let is_there = browser.js("return one('group', 'Cluster').textContent.includes('old service')")?;
-    ensure(is_there == json!(false), || "the client is there".into())
+    ensure(is_there == json!(false), || "the client was added".into())
 }

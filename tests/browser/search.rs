@@ -1,4 +1,5 @@
-//! "Can this lose my data?" on the page: asked by pointer and by keyboard, in both languages, stopped, resumed, replayed and shared.
+//! Tests of the search "Can this lose my data?" on the page: by pointer and keyboard, in both languages, and stopped, resumed, replayed and
+//! shared.
 
 use super::compare::LOST;
 use super::runs::open_file;
@@ -6,7 +7,7 @@ use super::{Outcome, STANDS, ensure, number, open, open_paused, pass, state, tim
 use crate::driver::{Browser, Options, Site, key};
 use serde_json::json;
 
-/// A small cluster that notices failures soon, so that a search takes seconds.
+/// Starts a small cluster with short timeouts, so that a search takes only seconds.
 fn begin(browser: &Browser, topic: &str, acks: &str) -> Outcome {
     let scenario = format!(
         "cluster brokers=2 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500\ntopic t replicas=1,2 {topic}\n\
@@ -28,14 +29,14 @@ fn open_form(browser: &Browser) -> Outcome {
     browser.wait_for("return !!document.querySelector('input[name=promise]')").map(|_| ())
 }
 
-/// Whether time passes.
+/// Whether simulated time advances within 700 ms.
 fn is_playing(browser: &Browser) -> Result<bool, String> {
     let before = time(browser)?;
     std::thread::sleep(std::time::Duration::from_millis(700));
     Ok(time(browser)? != before)
 }
 
-/// What the search has come to.
+/// Waits for the search to show the `expected` verdict, and returns its text.
 fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
     let told = browser.wait_for(&format!("return document.querySelector('[data-verdict={expected}]')?.textContent"))?;
     Ok(told.as_str().unwrap_or_default().to_owned())
@@ -43,16 +44,16 @@ fn verdict(browser: &Browser, expected: &str) -> Result<String, String> {
 
 #[test]
 fn leads_from_the_opening_scene_to_a_loss_and_back() -> Outcome {
-    // Why: this is a newcomer's way. It needs no form, the picture stays at the instant that the result is about, and closing the comparison
-    // returns to the result and to the run that was searched.
+    // Why: this is the path that a newcomer takes. It needs no form, the scene stays at the instant that the result refers to, and closing
+    // the comparison returns to the result and to the searched run.
     let (browser, _site) = open_paused()?;
     browser.js("playground.play()")?;
     open_search(&browser)?;
     let told = verdict(&browser, "none")?;
-    ensure(told.contains("No loss found") && !is_playing(&browser)?, || format!("time runs, or the verdict is {told:?}"))?;
+    ensure(told.contains("No loss found") && !is_playing(&browser)?, || format!("playback is running, or the verdict is {told:?}"))?;
     browser.click("one('button', 'Try acks=1')")?;
     let told = verdict(&browser, "found")?;
-    ensure(told.contains("in a copy of the run") && !is_playing(&browser)?, || format!("time runs, or the verdict is {told:?}"))?;
+    ensure(told.contains("in a copy of the run") && !is_playing(&browser)?, || format!("playback is running, or the verdict is {told:?}"))?;
     let searched_at = time(&browser)?;
     browser.wait_for("return !!one('button', 'Runs: acks=1') && !!one('button', 'compare acks=all')")?;
     browser.click("one('button', 'compare acks=all')")?;
@@ -69,7 +70,7 @@ fn leads_from_the_opening_scene_to_a_loss_and_back() -> Outcome {
 
 #[test]
 fn time_stands_while_the_form_is_open() -> Outcome {
-    // Why: the form announced 119 cases on one partition, and the result had 141 on another, because the run had gone on in between.
+    // Why: the form once announced 119 cases on one partition while the result had 141 on another, because the run had advanced in between.
     let (browser, _site) = open_paused()?;
     browser.js("playground.apply('rate p1 orders 2/s key=a,b,c,d'); playground.play()")?;
     open_form(&browser)?;
@@ -86,11 +87,11 @@ fn time_stands_while_the_form_is_open() -> Outcome {
 
 #[test]
 fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
-    // Why: an engineer who asks wants to see it happen, show it to others, and know which setting to change.
+    // Why: an engineer wants to watch the loss, show it to others, and know which setting to change.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
     open_form(&browser)?;
-    // The price stands on the choice itself.
+    // Each option shows its estimated number of cases and duration.
     browser.wait_for(
         "return /[1-9]\\d* cases.*up to/.test(all('radio', '1 fault').concat(all('input', '1 fault'))[0]?.closest('label').textContent)",
     )?;
@@ -123,19 +124,21 @@ fn finds_how_a_record_is_lost_and_what_would_have_saved_it() -> Outcome {
     browser.wait_for("return !!playground.state().topics.t && !!section('1 of 1 promises broken')").map(|_| ())
 }
 
-/// The bar of the runs with a setting that lose a record, or don't. It is a button once there are any.
+/// A JavaScript expression for the bar that counts a setting's runs with or without a lost record. The bar is only a button once its count
+/// is positive.
 fn bar(setting: &str, loses: bool) -> String {
     format!("one('group', '{setting}')?.querySelector('button[data-loses={loses}]')")
 }
 
-/// How many runs came out like this.
+/// The number of runs with this setting that did or did not lose a record.
 fn came(browser: &Browser, setting: &str, loses: bool) -> Result<i64, String> {
     Ok(number(&browser.js(&format!("return parseInt({}?.textContent ?? 0)", bar(setting, loses)))?, ""))
 }
 
 #[test]
 fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
-    // Why: "it went well last time" is no answer. Whoever plans a restart sees how often it does, what else to set, and why one run went wrong.
+    // Why: "it went well last time" is not an answer. A user who plans a restart sees how often it loses data, which setting helps, and why
+    // a particular run failed.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
     open_form(&browser)?;
@@ -154,19 +157,19 @@ fn counts_how_often_a_rolling_restart_loses_a_record() -> Outcome {
     browser.click(&bar("acks=1", true))?;
     browser.wait_for("return !!one('button', 'Runs: Rolling restart')")?;
     browser.wait_for("return all('listitem', '', one('list', 'How it happens')).length > 1")?;
-    // The losses of the others stand over the timeline.
+    // The losses of the other runs are charted above the timeline.
     browser.wait_for("return !!document.querySelector('[data-chart^=\"acks=1: runs that had lost a record\"]')")?;
     browser.wait_for("return !!one('button', 'From 0:', section('How likely is it?'))")?;
     browser.click("one('button', 'From 0:', section('How likely is it?'))")?;
     browser.wait_for("return caption().textContent.includes('as good as lost')")?;
-    ensure(browser.js("return lost() === 0")? == json!(true), || "it is lost already".into())?;
+    ensure(browser.js("return lost() === 0")? == json!(true), || "the record is already lost".into())?;
     pass(&browser, 5)?;
     browser.wait_for("return lost() > 0").map(|_| ())
 }
 
 #[test]
 fn says_in_korean_that_no_run_lost_anything() -> Outcome {
-    // Why: that nothing was lost is a result too, and must claim no more than was counted. By keyboard alone.
+    // Why: "nothing was lost" is a result too, and must claim no more than was counted. The test uses only the keyboard.
     let (browser, _site): (Browser, Site) = open(&Options { language: "ko-KR", ..Options::default() })?;
     browser.js("playground.pause()")?;
     super::keep_sending(&browser)?;
@@ -190,7 +193,7 @@ fn says_in_korean_that_no_run_lost_anything() -> Outcome {
 
 #[test]
 fn who_is_left_out_is_named_and_searched_next() -> Outcome {
-    // Why: without the leader's faults nothing is lost, and nobody may take that for the whole answer.
+    // Why: without the leader's faults nothing is lost, and the user must not mistake that for a complete result.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
     open_form(&browser)?;
@@ -208,7 +211,7 @@ fn who_is_left_out_is_named_and_searched_next() -> Outcome {
 
 #[test]
 fn tells_of_the_loss_that_it_found_and_not_of_an_earlier_one() -> Outcome {
-    // Why: people ask just after they have lost a record, and got that record's story under the new verdict.
+    // Why: users search right after losing a record, and used to get that record's explanation under the new verdict.
     let (browser, _site) = open_paused()?;
     open_file(&browser, "lost", LOST)?;
     open_search(&browser)?;
@@ -219,13 +222,13 @@ fn tells_of_the_loss_that_it_found_and_not_of_an_earlier_one() -> Outcome {
 
 #[test]
 fn a_square_opens_its_run() -> Outcome {
-    // Why: the grid shows how wide the danger is, and each of its runs is there to be watched.
+    // Why: the grid shows how many cases lose data, and the user can watch each of its runs.
     let (browser, _site) = open_paused()?;
     begin(&browser, "", "1")?;
     open_search(&browser)?;
     verdict(&browser, "found")?;
     let broken = browser.js("return document.querySelectorAll('td [data-outcome=broken]').length")?;
-    ensure(number(&broken, "") > 1, || format!("{broken} squares break the promise"))?;
+    ensure(number(&broken, "") > 1, || format!("{broken} cases break the promise"))?;
     browser.js("document.querySelector('td [data-outcome]').focus()")?;
     browser.press(&[key::RIGHT, key::ENTER])?;
     browser.wait_for("return !!one('button', 'Runs: Found: ')")?;
@@ -234,14 +237,14 @@ fn a_square_opens_its_run() -> Outcome {
 
 #[test]
 fn is_stopped_and_resumed_while_the_page_goes_on() -> Outcome {
-    // Why: a search can take minutes. Nobody should have to wait for it, or lose what it has done.
+    // Why: a search can take minutes. The user should not have to wait for it, or lose its progress.
     const KEPT: &str = "document.querySelectorAll('td [data-outcome=kept]').length";
     let (browser, _site) = open_paused()?;
     open_form(&browser)?;
     browser.click("one('input', '2 faults')?.closest('label')")?;
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     browser.wait_for(&format!("return !!document.querySelector('[data-faults=\"2\"]') && {KEPT} > 0"))?;
-    // Closing it leaves it running, and the page can be used.
+    // Closing the panel leaves the search running, and the page stays usable.
     browser.press(&[key::ESCAPE])?;
     browser.wait_for("return !section('Can this lose my data?')")?;
     browser.js("playground.play()")?;
@@ -262,14 +265,14 @@ fn is_stopped_and_resumed_while_the_page_goes_on() -> Outcome {
     browser.click("one('button', 'Search', section('Can this lose my data?'))")?;
     let told = verdict(&browser, "none")?;
     ensure(told.contains("No loss found"), || format!("the verdict is {told:?}"))?;
-    // What was not tried has the same weight, and is a click away.
+    // Untried faults are listed as prominently as the verdict, and one click searches them.
     browser.click("one('button', 'power loss', one('list', 'Not tried'))")?;
     browser.wait_for("return all('definition').some((tried) => tried.textContent.includes('power loss'))").map(|_| ())
 }
 
 #[test]
 fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
-    // Why: whoever writes a promise of their own must learn what is wrong with it, and where. In Korean, and by keyboard alone.
+    // Why: a user who writes a custom promise must learn what is wrong with it, and where. The test uses Korean and only the keyboard.
     let (browser, _site): (Browser, Site) = open(&Options { language: "ko-KR", ..Options::default() })?;
     browser.wait_for(STANDS)?;
     begin(&browser, "", "1")?;
@@ -281,7 +284,7 @@ fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
     browser.press(&[key::ENTER])?;
     browser.wait_for("const first = document.querySelector('input[name=promise]'); first?.focus(); return !!first")?;
     browser.press(&[key::DOWN; 6])?;
-    // Tab passes over the field until it is drawn.
+    // Tab skips the field until it is rendered.
     browser.wait_for("return document.querySelector('input[name=own]').checkVisibility()")?;
     browser.press(&[key::TAB])?;
     browser.wait_for("return document.activeElement.name === 'own'")?;
@@ -289,7 +292,7 @@ fn a_promise_that_cannot_be_read_is_refused() -> Outcome {
     browser.press(&["n", "o", "t", "h", "i", "n", "g"])?;
     let why = browser.wait_for("return one('alert')?.textContent")?;
     ensure(why.as_str().is_some_and(|why| why.contains("nothing") && why.contains("nothing-lost") && why.contains("중 하나")), || {
-        format!("it is refused with {why}")
+        format!("the error message is {why}")
     })?;
     browser.press(&["-", "l", "o", "s", "t", key::ENTER])?;
     let told = verdict(&browser, "found")?;

@@ -1,4 +1,4 @@
-//! The page as `kafka-playground serve` serves it, in a browser that has other sites open too.
+//! Tests of the page as `kafka-playground serve` serves it, in a browser that also has other sites open.
 
 use super::{Outcome, STANDS, ensure};
 use crate::driver::{Browser, Options, Site};
@@ -8,7 +8,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// A cluster for real clients, with the page. `cargo xtask test` has built the program.
+/// A `kafka-playground serve` process: a cluster for real clients, and its page. `cargo xtask test` builds the binary.
 pub(crate) struct Cluster {
     process: Child,
     pub(crate) bootstrap: String,
@@ -42,7 +42,8 @@ impl Drop for Cluster {
 
 #[test]
 fn other_sites_get_nothing_and_change_nothing() -> Outcome {
-    // Why: whatever site somebody visits while a cluster runs can send requests to this machine. None may read records or kill brokers.
+    // Why: any site that the user visits while a cluster is running can send requests to this machine. Such requests must not read records
+    // or kill brokers.
     const ATTACK: &str = "return (async (server) => {
         const get = await fetch(server + '/run').then((answer) => answer.status, () => 'blocked');
         const events = await new Promise((done) => {
@@ -64,7 +65,7 @@ fn other_sites_get_nothing_and_change_nothing() -> Outcome {
     let got = browser.js_with(ATTACK, &[json!(cluster.page)])?;
     ensure(got == json!(["blocked", "blocked", "blocked"]), || format!("another site got {got}"))?;
 
-    // Browsers find every name under localhost on this machine, as they do with a name that its owner has pointed here.
+    // Browsers resolve every subdomain of localhost to this machine, which simulates a DNS rebinding attack.
     let rebound = cluster.page.replace("127.0.0.1", "evil.localhost");
     browser.go(&rebound)?;
     let got = browser.js_with(ATTACK, &[json!(rebound)])?;

@@ -12,7 +12,7 @@ pub(crate) fn serve(listener: &TcpListener, folder: &Path) {
     }
 }
 
-/// Answers a request for a file of a folder that is served at the path `base`.
+/// Responds to one request for a file in `folder`, which is served at the URL path `base`.
 pub(crate) fn answer(mut stream: TcpStream, base: &str, folder: &Path) {
     let mut reader = BufReader::new(&stream);
     let mut line = String::new();

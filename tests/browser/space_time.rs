@@ -1,4 +1,4 @@
-//! The run as lanes over time, and messages that somebody takes in hand.
+//! Tests of the space-time diagram, and of injecting faults into a selected message.
 
 use super::driver::{Browser, key};
 use super::{Outcome, ensure, facts, number, open_paused, pass, state, time, unfold};
@@ -10,7 +10,7 @@ use serde_json::json;
 const TOO_LATE: &str = "cluster brokers=3 seed=1\ntopic orders replicas=1,2,3 min.insync.replicas=2\nproducer p1 acks=1\nrate p1 orders 2/s\n\
      wait 3500ms\nrate p1 off\nwait 900ms\nsend p1 orders key=apple value=7\nwait 4ms\nstop 1\nwait 3s\n";
 
-/// The numbers that stand in the diagram.
+/// A JavaScript expression for the sorted step numbers shown in the diagram.
 const NUMBERS: &str =
     "[...one('region', 'Space-time').querySelectorAll('[data-step]')].map((badge) => Number(badge.dataset.step)).sort((a, b) => a - b)";
 
@@ -23,7 +23,7 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     unfold(&browser, "Details")?;
     browser.wait_for("return playground.state().topics.orders?.length === 1 && !!one('button', 'Space-time')")?;
 
-    // By keyboard alone: the lost record is selected, and its chain has the same numbers here and in the rail.
+    // Using only the keyboard: the lost record is selected, and its chain has the same numbers in the diagram and in the side panel.
     browser.js("one('button', 'Space-time').focus()")?;
     browser.press(&[key::ENTER])?;
     browser.wait_for(&format!("return all('listitem', '', one('list', 'Why?')).length > 5 && {NUMBERS}.length > 5"))?;
@@ -44,12 +44,12 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     browser.press(&["w"])?;
     browser.wait_for("return document.activeElement.ariaPressed === 'true' && !!one('heading', 'message')")?;
 
-    // A click on a pale line selects that message, where everything can be done to it.
+    // Clicking a message outside the chain selects it and offers all actions on it.
     let pale = "[...document.querySelectorAll('[data-line]:not([data-cause])')].find((line) => nameOf(line).startsWith('Fetch '))";
     browser.js(&format!("pale = {pale}; pale.dispatchEvent(new MouseEvent('click', {{ bubbles: true }}))"))?;
     browser.wait_for("return pale.ariaPressed === 'true' && !!one('heading', 'message Fetch') && !!one('button', 'Lose it')")?;
 
-    // What is saved can be read without the page.
+    // The exported SVG is readable without the page.
     browser.js("URL.createObjectURL = (blob) => { saved = blob; return 'data:,' }")?;
     browser.click("one('button', 'Save as SVG')")?;
     let saved = "const [text, picture] = [await saved.text(), new Image()]; \
@@ -65,9 +65,9 @@ fn why_a_record_was_ignored_is_seen_in_space_time() -> Outcome {
     ensure(said.is_empty(), || format!("the console says {said:#?}"))
 }
 
-/// Sends a record, and clicks in the middle of the line to its leader until its request comes by.
+/// Sends a record, then repeatedly clicks the middle of the link to its leader until a click selects the Produce request.
 fn take_in_hand(browser: &Browser) -> Outcome {
-    // A click that misses selects the link. The rail is open already, so that this doesn't move the scene.
+    // A click that misses selects the link. Open the side panel first, so that this does not shift the scene.
     unfold(browser, "Events")?;
     pass(browser, 1)?;
     browser.js("one('button', 'Send').click()")?;
@@ -99,7 +99,7 @@ fn a_message_in_hand_can_be_lost_delayed_and_duplicated() -> Outcome {
         browser.wait_for(&format!("return playground.facts(0).slice(-9).some((fact) => fact.text.includes('FaultInjected {line}'))"))
     };
 
-    // By its keys, each taken back.
+    // Inject each fault by its shortcut, and undo it.
     for (pressed, line) in [("l", "lose request"), ("d", "delay request"), ("u", "lose response")] {
         browser.press(&[pressed])?;
         done(line)?;
@@ -109,12 +109,12 @@ fn a_message_in_hand_can_be_lost_delayed_and_duplicated() -> Outcome {
         ensure(now == before, || format!("undo leads from {before:?} to {now:?}"))?;
     }
 
-    // By its buttons. The record arrives all the same, because its producer sends it again; and the link has all of it.
+    // Inject a fault by its button. The producer retries the batch, and the shared link includes the fault.
     browser.click("one('button', 'Lose it')")?;
     done("lose request")?;
     browser.wait_for("return one('region', 'Selected').textContent.includes('no longer on its way')")?;
     pass(&browser, 3)?;
-    ensure(facts(&browser)?.iter().any(|fact| fact.contains(" BatchRetried ")), || "nothing is sent again".into())?;
+    ensure(facts(&browser)?.iter().any(|fact| fact.contains(" BatchRetried ")), || "the batch was not retried".into())?;
     let link = browser.js("return playground.link()")?;
     let opened = link::open(link.as_str().and_then(|link| link.split_once('#')).ok_or("a link without a run")?.1);
     let opened = opened.map_err(|error| format!("{error:?}"))?;

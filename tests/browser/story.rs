@@ -1,4 +1,4 @@
-//! The front page: its first screen, its whole story, how it loads, and its ways into the lab.
+//! Tests of the front page: its first screen, the whole story, loading, and its links into the lab.
 
 use super::driver::{Browser, Options, Site, key};
 use super::{Outcome, STANDS, axe, ensure, site};
@@ -8,7 +8,8 @@ use kafka_playground::text::Lang;
 use serde_json::json;
 
 const READY: &str = "return document.documentElement.dataset.program === 'ready'";
-/// `figure(name)` is a figure, `control(name, press)` one of its visible controls, and `said(name)` its caption.
+/// JavaScript helpers: `figure(name)` finds a figure, `control(name, press)` one of its visible controls, and `said(name)` returns its
+/// caption.
 const FIGURES: &str = "
     const figure = (name) => document.querySelector(`[data-figure='${name}']`);
     const control = (name, press) => [...figure(name).querySelectorAll(`[data-press='${press}']`)].find((one) => one.getClientRects().length);
@@ -18,7 +19,7 @@ fn options(lang: Lang) -> Options {
     Options { language: lang.pick("en-US", "ko-KR"), ..Options::default() }
 }
 
-/// Opens the site's root, from where a Korean browser is led on to the Korean page.
+/// Opens the site's root, which redirects a Korean browser to the Korean page.
 fn open(options: &Options) -> Result<(Browser, Site), String> {
     let (site, browser) = (Site::serve(&site())?, Browser::start(options)?);
     browser.go(&site.address)?;
@@ -39,7 +40,7 @@ fn press(browser: &Browser, figure: &str, control: &str) -> Outcome {
 
 #[test]
 fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
-    // Why: a stranger who meets a cockpit leaves.
+    // Why: a first-time visitor leaves if the first screen is crowded with controls.
     const COUNT: &str = "
         const isInView = (area) => area.width > 1 && area.top < innerHeight;
         const controls = [...document.querySelectorAll('a, button, input')].filter((control) => isInView(control.getBoundingClientRect()));
@@ -69,7 +70,7 @@ fn the_first_screen_is_small_and_needs_no_scrolling() -> Outcome {
 
 #[test]
 fn a_record_flows_and_survives_its_leader() -> Outcome {
-    // Why: this is what the page is for.
+    // Why: this is the front page's main use case.
     let (browser, _site) = open(&Options::default())?;
     press(&browser, "first", "send")?;
     wait(&browser, "said('first').startsWith('apple goes to broker 2.') && figure('first').querySelector('[data-lane=\"1\"]')")?;
@@ -89,9 +90,9 @@ fn a_record_flows_and_survives_its_leader() -> Outcome {
     browser.wait_for("const { playing, topics } = playground.state(); return !playing && topics.orders[1].leader === 3").map(|_| ())
 }
 
-/// Goes through every figure with the keyboard and without motion, and has axe look at the page before, in between and after.
+/// Plays every figure by keyboard with reduced motion, and runs axe before, at each quiz, and after.
 fn whole_story(lang: Lang, options: &Options) -> Outcome {
-    // A figure, its presses, and its last caption. "Next" and the steps are pressed for as long as they are offered.
+    // Each figure's name, the controls to press, and its last caption. "Next" and step buttons are pressed for as long as they are offered.
     let figures: [(&str, &[&str], [&str; 2]); 9] = [
         ("first", &["choose-1", "send", "switch-1", "switch-1"], ["Broker 1 is back", "1번 브로커가 돌아왔고"]),
         ("log", &["send", "again"], ["The bookmark goes back", "책갈피를 0번으로"]),
@@ -115,7 +116,7 @@ fn whole_story(lang: Lang, options: &Options) -> Outcome {
                 );
                 match browser.js(&offered)?.as_str() {
                     Some("answer") => {
-                        // The button that was pressed is gone, and has left its focus to the first answer.
+                        // The pressed button has been removed, and the focus has moved to the first answer.
                         wait(&browser, "document.activeElement.hasAttribute('data-answer')")?;
                         broken.extend(axe::violations(&browser)?);
                         browser.press(&[key::ENTER])?;
@@ -144,7 +145,7 @@ fn the_whole_story_in_korean_on_a_dark_phone() -> Outcome {
 
 #[test]
 fn the_story_can_be_read_without_javascript() -> Outcome {
-    // Why: search engines and careful readers get the text, the pictures, and what each figure would have said.
+    // Why: search engines and readers who disable JavaScript get the text, the pictures, and each figure's captions.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     browser.cdp("Emulation.setScriptExecutionDisabled", &json!({"value": true}))?;
     for (address, title, caption) in
@@ -163,7 +164,7 @@ fn the_story_can_be_read_without_javascript() -> Outcome {
 
 #[test]
 fn a_figure_out_of_view_asks_for_no_frames() -> Outcome {
-    // Why: a reader further down must not pay with their battery, nor miss what the figure tells meanwhile.
+    // Why: a figure that is scrolled out of view must not drain the battery, or play captions that the reader would miss.
     const FRAMES: &str = "
         const frame = window.requestAnimationFrame;
         let asked = 0;
@@ -185,7 +186,7 @@ fn a_figure_out_of_view_asks_for_no_frames() -> Outcome {
 
 #[test]
 fn loading_shows_its_progress_and_keeps_a_press() -> Outcome {
-    // Why: on a slow line the page must not look broken, and a click on Send must not be in vain.
+    // Why: on a slow connection the page must not look broken, and an early click on Send must not be lost.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&Options::default())?);
     let line = |bytes: i64| json!({"offline": false, "latency": 0, "downloadThroughput": bytes, "uploadThroughput": -1});
     browser.cdp("Network.enable", &json!({}))?;
@@ -211,7 +212,7 @@ fn a_failed_load_says_so() -> Outcome {
 
 #[test]
 fn old_links_and_frames_lead_to_the_lab() -> Outcome {
-    // Why: links to runs were shared when the lab stood at the front page's address.
+    // Why: links to runs were shared while the lab was still at the front page's URL.
     let (site, browser) = (Site::serve(&site())?, Browser::start(&options(Lang::Ko))?);
     let player = Player::open(&format!("{OPENING}kill 2\nwait 12s\n")).map_err(|error| format!("{error}"))?;
     for query in ["", "?embed"] {

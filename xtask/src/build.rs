@@ -1,4 +1,4 @@
-//! From sources to a static site: the wasm target, the compiler, wasm-bindgen, and the files of the page.
+//! Builds the static site: installs the wasm target, compiles, runs wasm-bindgen, and assembles the page's files.
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -9,24 +9,24 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use wasm_bindgen_cli_support::Bindgen;
 
-/// The target of the page's program.
+/// The compilation target of the browser binaries.
 pub const TARGET: &str = "wasm32-unknown-unknown";
-/// The profile of the published site.
+/// The Cargo profile for the published site.
 pub const SITE: &str = "site";
-/// The profile of the site for development and tests.
+/// The Cargo profile for the site in development and tests.
 pub const QUICK: &str = "quick";
-/// Files that the page never loads itself. Others link to them, so they keep their names.
+/// Files that the page never loads itself. They are linked from elsewhere, so their names get no content hash.
 const EXTRAS: &[&str] = &["playground.js", "playground.d.ts", "preview-en.png", "preview-ko.png", "differences.html", "differences.css"];
-/// What is in `www`, but not in the site: the sources of the stories, and the README's animation.
+/// Paths in `www` that are not copied to the site: the story sources and the README's animation.
 const SOURCES: [&str; 2] = ["stories/", "first-screen.gif"];
-/// Folders whose files the page loads by their own names when somebody asks for them.
+/// Folders whose files the page loads on demand, by their unhashed names.
 const ON_DEMAND: [&str; 2] = ["questions/", "samples/"];
-/// Recorded logs of clusters that the page offers as samples.
+/// The recorded metadata logs that the page offers as samples.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
-/// How many bytes, compressed with gzip as GitHub Pages sends them, the front page may load before its Send button works.
+/// The size budget for everything that the front page loads before its Send button works, in gzipped bytes as GitHub Pages serves them.
 const FRONT_PAGE_BYTES: usize = 1_200_000;
-/// The same for the lab. The goal is 2,439,000, which it loaded before there was a front page.
+/// The size budget for the lab, in gzipped bytes. The goal is 2,439,000, its size before the front page was added.
 const LAB_BYTES: usize = 2_475_000;
 
 /// The repository's root.
@@ -34,16 +34,16 @@ pub fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().map(Path::to_path_buf).unwrap_or_default()
 }
 
-/// Where Cargo builds.
+/// Cargo's target directory.
 pub fn target() -> PathBuf {
     std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }
 
-/// Says what a command is for and runs it in the repository's root.
+/// Prints the description `what` and runs the command in the repository's root. Fails if the command fails.
 pub fn run(what: &str, command: &mut Command) -> Result<(), String> {
     println!("· {what}");
     let status = command.current_dir(root()).status().map_err(|e| format!("{what}: {command:?}: {e}"))?;
-    if status.success() { Ok(()) } else { Err(format!("{what}: {command:?} ended with {status}")) }
+    if status.success() { Ok(()) } else { Err(format!("{what}: {command:?} failed with {status}")) }
 }
 
 /// Installs the wasm target if it is missing.
@@ -56,12 +56,12 @@ pub fn ensure_target() -> Result<(), String> {
     run("adding the wasm target to the Rust toolchain", Command::new("rustup").args(["target", "add", TARGET]))
 }
 
-/// Adds the path to an error.
+/// Adds the path to an I/O error's message.
 fn at<T>(path: &Path, result: io::Result<T>) -> Result<T, String> {
     result.map_err(|e| format!("{}: {e}", path.display()))
 }
 
-/// Where `cargo xtask serve` and the browser tests have their site.
+/// The output folder of the site for `cargo xtask serve` and the browser tests.
 pub fn quick_site() -> PathBuf {
     root().join("target/page")
 }
@@ -71,20 +71,19 @@ pub fn site(site: &Path, profile: &str) -> Result<(), String> {
     ensure_target()?;
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", profile]);
-    // Panic messages contain the paths of dependencies, which would publish the name of this machine's user.
+    // Panic messages contain the paths of dependencies. Remap them so that the local user name is not published.
     let home = std::env::var_os("CARGO_HOME").map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(".cargo")));
     if let Some(home) = home {
         cargo.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", format!("--remap-path-prefix={}=cargo", home.display()));
     }
-    // Both builds leave cores idle at times, and they have folders of their own.
+    // Run both builds in parallel: each leaves cores idle at times, and they use separate output folders.
     std::thread::scope(|scope| {
-        let writer =
-            scope.spawn(|| run("compiling the program that writes the stories", Command::new("cargo").args(["build", "--bin", "front"])));
+        let writer = scope.spawn(|| run("compiling the story generator", Command::new("cargo").args(["build", "--bin", "front"])));
         let pages = run("compiling the pages to WebAssembly (the first time takes a few minutes)", &mut cargo);
         pages.and(writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })?;
 
-    // Somebody may be loading the old site, so it stays until the new one is complete.
+    // A browser may be loading the old site, so keep it until the new one is complete.
     let new = site.with_extension("new");
     let _ = fs::remove_dir_all(&new);
     let sources = root().join("www");
@@ -106,7 +105,7 @@ pub fn site(site: &Path, profile: &str) -> Result<(), String> {
         bindgen.web(true).and_then(|b| b.generate(&new)).map_err(|e| format!("wasm-bindgen: {e:#}"))?;
     }
     let writer = target().join(format!("debug/front{}", std::env::consts::EXE_SUFFIX));
-    run("checking and writing the stories", Command::new(writer).arg("www/stories").arg(&new))?;
+    run("checking and generating the stories", Command::new(writer).arg("www/stories").arg(&new))?;
     hash_names(&new)?;
     fill_service_worker(&new)?;
     let _ = fs::remove_dir_all(site);
@@ -141,21 +140,21 @@ pub fn dist() -> Result<(), String> {
     sizes.map(|(page, limit)| check_size(&dist, page, limit)).into_iter().collect()
 }
 
-/// Builds the command line as one file that has a site inside. Returns where it is.
+/// Builds the command-line binary with `site` embedded. Returns the binary's path.
 pub fn program(site: &Path, profile: &str) -> Result<PathBuf, String> {
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--bin", "kafka-playground", "--features", "kafka-playground-cli/page", "--profile", profile]).env("PAGE", site);
-    run("compiling the program with the page inside", &mut cargo)?;
+    run("compiling the binary with the page embedded", &mut cargo)?;
     let name = format!("kafka-playground{}", std::env::consts::EXE_SUFFIX);
     let built = target().join(if profile == "dev" { "debug" } else { profile }).join(&name);
-    // Other builds write there too, without the page. A file that runs can't be overwritten, but removed.
+    // Copy the binary, because builds without the page overwrite it. Remove the old copy first: a running binary can't be overwritten.
     let program = target().join(name);
     let _ = fs::remove_file(&program);
     at(&program, fs::copy(&built, &program))?;
     Ok(program)
 }
 
-/// Tells the service worker which files to keep.
+/// Writes the version and the list of files to cache into the service worker.
 fn fill_service_worker(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
     files.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file) && !file.contains("figures/"));
@@ -177,7 +176,7 @@ fn hash(bytes: &[u8]) -> String {
 fn hash_names(site: &Path) -> Result<(), String> {
     let mut files = files_in(site)?;
     files.retain(|file| !is_on_demand(file));
-    // A file is renamed after those it refers to, because their new names change its content. `app.js` sorts before `boot.js`.
+    // Rename each file after the files that it refers to, because their new names change its content. `app.js` sorts before `boot.js`.
     files.sort_by_cached_key(|file| match file.rsplit('.').next() {
         Some("css" | "webmanifest") => 1,
         Some("js") => 2,
@@ -206,7 +205,7 @@ fn hash_names(site: &Path) -> Result<(), String> {
 
 /// Prints the sizes of a page and of all files that it refers to, directly or through another, and fails if they exceed `limit` with gzip.
 fn check_size(site: &Path, page: &str, limit: usize) -> Result<(), String> {
-    // Names with a hash are unique, so a file is referred to wherever its name stands.
+    // Hashed names are unique, so any occurrence of a name is a reference to that file.
     let mut others = files_in(site)?;
     others.retain(|file| !EXTRAS.contains(&file.as_str()) && !is_on_demand(file) && !file.ends_with(".html") && file != "sw.js");
     let (mut to_load, mut raw, mut compressed) = (vec![page.to_owned()], 0, 0);
@@ -222,6 +221,6 @@ fn check_size(site: &Path, page: &str, limit: usize) -> Result<(), String> {
         raw += content.len();
         compressed += size;
     }
-    println!("{raw:>10} {compressed:>10}  in all, of at most {limit}");
-    if compressed <= limit { Ok(()) } else { Err(format!("{page} loads {compressed} bytes with gzip, of at most {limit}")) }
+    println!("{raw:>10} {compressed:>10}  total (limit: {limit})");
+    if compressed <= limit { Ok(()) } else { Err(format!("{page} loads {compressed} gzipped bytes, expected at most {limit}")) }
 }

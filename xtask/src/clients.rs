@@ -1,7 +1,7 @@
-//! `cargo xtask clients`: stock clients of Kafka prove that they work with the simulated cluster, or with any other.
+//! `cargo xtask clients`: tests stock Kafka clients against the simulated cluster, or against any other cluster.
 //!
-//! Each client has a program in `tests/clients`. It writes, reads and administrates, and prints a line for each step. `target/clients` keeps
-//! what is installed for them.
+//! Each client has a test program in `tests/clients` that produces, consumes and calls admin APIs, and prints one line per step. The
+//! clients' dependencies are installed in `target/clients`.
 
 mod failures;
 mod franz_tests;
@@ -21,7 +21,7 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The clients by their names here, with their programs.
+/// Each client's name on the command line, its language, and its test program.
 const CLIENTS: [(&str, Language, &str); 9] = [
     ("kafka-tools", Java, "KafkaTools"),
     ("librdkafka", Python, "librdkafka.py"),
@@ -34,7 +34,7 @@ const CLIENTS: [(&str, Language, &str); 9] = [
     ("kafka-go", Go, "kafka-go"),
 ];
 
-/// What the programs call their steps, and how the table does.
+/// Each step's name in the test programs, and its column title in the result table.
 const STEPS: [(&str, &str); 10] = [
     ("idempotent", "idempotent"),
     ("compressed", "compressed"),
@@ -48,10 +48,10 @@ const STEPS: [(&str, &str); 10] = [
     ("offsets", "offsets"),
 ];
 
-/// A program that says nothing for this long hangs.
+/// A test program that prints nothing for this long is considered hung.
 const SILENCE: Duration = Duration::from_secs(60);
 
-/// What a client's program said: the client's name with its version, and which steps it passed.
+/// The result of one client's test program: the client's name and version, and which steps passed.
 struct Outcome {
     client: String,
     passed: BTreeMap<String, bool>,
@@ -68,7 +68,7 @@ impl Outcome {
     }
 }
 
-/// Runs the clients that are named, or all of them, and prints a table of what works.
+/// Tests the named clients, or all clients, and prints a table of the results.
 pub fn run(given: &[String]) -> Result<(), String> {
     let (names, options): (Vec<_>, Vec<_>) = given.iter().cloned().partition(|word| CLIENTS.iter().any(|(name, ..)| name == word));
     let given = Arguments::read(&options, &["--kafka", "--failures", "--page", "--speed", "--franz-tests"], &["--bootstrap"])?;
@@ -87,7 +87,7 @@ pub fn run(given: &[String]) -> Result<(), String> {
     languages.dedup();
     Language::check_needs(&languages)?;
 
-    // Installing is mostly waiting, so it begins for all at once. Each client waits for its own language only.
+    // Installing is mostly waiting, so start it for all languages in parallel. Each client waits only for its own language.
     for language in languages {
         thread::spawn(move || language.install());
     }
@@ -117,14 +117,14 @@ pub fn run(given: &[String]) -> Result<(), String> {
     println!("\n{table}");
     drop(server);
     if !failed.is_empty() {
-        return Err(format!("not everything worked: {}", failed.join(", ")));
+        return Err(format!("some clients failed: {}", failed.join(", ")));
     }
     let path = build::root().join("docs/reference/clients.md");
     let reference = std::fs::read_to_string(&path).map_err(|e| format!("{}: {e}", path.display()))?;
     if names.is_empty() && !reference.contains(&table) { Err(format!("{} has a different table", path.display())) } else { Ok(()) }
 }
 
-/// Runs a client's program, and prints each step as it ends.
+/// Runs one client's test program, and prints the result of each step when it finishes.
 fn one((name, language, program): &(&str, Language, &str), bootstrap: &str) -> Result<Outcome, String> {
     language.install()?;
     let log = languages::folder().join(format!("{name}.log"));
@@ -152,6 +152,6 @@ fn one((name, language, program): &(&str, Language, &str), bootstrap: &str) -> R
     let status = process.wait().map_err(|e| e.to_string())?;
     match status.success() || outcome.passed.values().any(|passed| !passed) {
         true => Ok(outcome),
-        false => Err(format!("ended with {status} after {} steps; see {}", outcome.passed.len(), log.display())),
+        false => Err(format!("failed with {status} after {} steps; see {}", outcome.passed.len(), log.display())),
     }
 }

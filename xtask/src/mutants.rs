@@ -1,5 +1,5 @@
-//! `cargo xtask mutants`: can the search see? Takes one rule of replication after the other out of a copy of the sources, and lets the search
-//! find what is lost without it.
+//! `cargo xtask mutants`: mutation testing for the search. Removes one replication rule at a time from a copy of the sources, and checks
+//! that the search finds the resulting data loss.
 //!
 //! `tests/mutants` has a patch for each rule, and a scenario of the same name in which the rule matters.
 
@@ -9,7 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Tries the rules that are named, or all of them. Fails if the search finds no loss without a rule, or one with all of them.
+/// Tests the named rules, or all rules. Fails if the search finds no loss with a rule removed, or finds a loss in the unmodified sources.
 pub fn run(given: &[String]) -> Result<(), String> {
     let rules = rules()?;
     if let Some(unknown) = given.iter().find(|name| !rules.contains(name)) {
@@ -49,11 +49,11 @@ fn rules() -> Result<Vec<String>, String> {
     Ok(rules)
 }
 
-/// A copy of the sources with a build folder of its own.
+/// A copy of the sources with its own target directory.
 struct Copy(PathBuf);
 
 impl Copy {
-    /// The sources as they are now, with every rule.
+    /// Copies the current, unmodified sources.
     fn new() -> Result<Copy, String> {
         let (root, to) = (build::root(), build::root().join("target/mutants"));
         let mut git = Command::new("git");
@@ -65,10 +65,10 @@ impl Copy {
         Ok(Copy(to))
     }
 
-    /// Takes a rule out.
+    /// Applies the patch that removes a rule.
     fn remove(&self, rule: &str) -> Result<(), String> {
         let mut git = Command::new("git");
-        // Otherwise Git would look for the files in the repository around the copy.
+        // Without this, Git would apply the patch relative to the repository that contains the copy.
         git.env("GIT_CEILING_DIRECTORIES", build::root().join("target"));
         self.done(&format!("tests/mutants/{rule}.patch"), git.arg("apply").arg(folder().join(format!("{rule}.patch"))))
     }
@@ -79,28 +79,28 @@ impl Copy {
         self.done("compiling the copy", &mut cargo)
     }
 
-    /// Runs a command in the copy. What it says counts only if it fails: without a rule, there are names that nobody uses.
+    /// Runs a command in the copy. Its output is shown only on failure, because removing a rule causes unused-code warnings.
     fn done(&self, what: &str, command: &mut Command) -> Result<(), String> {
         let done = command.current_dir(&self.0).output().map_err(|e| format!("{what}: {e}"))?;
         if done.status.success() { Ok(()) } else { Err(format!("{what}: {}", String::from_utf8_lossy(&done.stderr))) }
     }
 
-    /// Lets each fault strike once in the scenario of a rule. Returns the one that loses a record, if any, and how many cases were tried.
+    /// Searches a rule's scenario with one fault per run. Returns the fault that loses a record, if any, and the number of cases tried.
     fn search(&self, rule: &str) -> Result<(Option<String>, u64), String> {
         let mut search = Command::new(self.0.join("target/debug/kafka-playground"));
         search.arg("search").arg(folder().join(format!("{rule}.txt"))).args(["--nodes", "brokers,controllers", "--faults", "1", "--json"]);
-        // Only `p` has acks=all. Other producers set the scene up, and would lose records with every rule in place.
+        // Only `p` uses acks=all. The other producers set up the scenario, and would lose records even with every rule in place.
         search.args(["--meanwhile", "send p t value=a", "--meanwhile", "after 10ms send p t value=b"]);
         let said = search.output().map_err(|e| format!("playground: {e}"))?;
         let report: Value = serde_json::from_slice(&said.stdout)
-            .map_err(|_| format!("{rule}: the search has no result: {}", String::from_utf8_lossy(&said.stderr)))?;
+            .map_err(|_| format!("{rule}: the search printed no valid report: {}", String::from_utf8_lossy(&said.stderr)))?;
         let levels = report["levels"].as_array().into_iter().flatten();
         let tried = levels.flat_map(|level| [&level["tally"]["run"], &level["tally"]["same"]]).filter_map(Value::as_u64).sum();
         Ok((report["found"]["steps"][0]["line"].as_str().map(str::to_owned), tried))
     }
 }
 
-/// Copies a file unless it is the same, because Cargo compiles whatever is new.
+/// Copies a file unless the destination is identical, because Cargo rebuilds when a modification time changes.
 fn copy(from: &Path, to: &Path) -> Result<(), String> {
     let at = |e: std::io::Error| format!("{}: {e}", from.display());
     let content = fs::read(from).map_err(at)?;

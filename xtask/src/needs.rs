@@ -1,26 +1,26 @@
-//! What some commands need beside Cargo: programs of this machine, and Kafka's own jars.
+//! Prerequisites of some commands besides Cargo: locally installed programs, and Kafka's jars.
 
 use crate::build;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// The Kafka whose answers are recorded, and whose tools prove the simulated cluster.
+/// The Kafka version that recordings are made with, and whose tools are run against the simulated cluster.
 pub const VERSION: &str = "4.4.0";
 
-/// Each program that is missing on this machine, with the package that has it.
+/// Takes pairs of a program and its package, and returns "program (package)" for each program that is not on the PATH.
 pub fn missing(programs: &[(&str, &str)]) -> Vec<String> {
     let folders = std::env::var_os("PATH").unwrap_or_default();
     let is_there = |program: &str| std::env::split_paths(&folders).any(|folder| folder.join(program).is_file());
     programs.iter().filter(|(program, _)| !is_there(program)).map(|(program, package)| format!("{program} ({package})")).collect()
 }
 
-/// Where the jars of a version of Kafka are, with its server, tools and clients.
+/// The folder with the server, tool and client jars of a Kafka version.
 pub fn kafka_folder(version: &str) -> PathBuf {
     build::root().join(format!("target/kafka-{version}"))
 }
 
-/// Downloads Kafka with Maven, unless it is there.
+/// Downloads Kafka's jars with Maven unless they are already present. Returns their folder.
 pub fn kafka(version: &str) -> Result<PathBuf, String> {
     let jars = kafka_folder(version);
     if !jars.exists() {

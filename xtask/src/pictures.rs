@@ -1,4 +1,4 @@
-//! `cargo xtask pictures`: records the README's animation and the preview images from the first screen.
+//! `cargo xtask pictures`: records the README's animation and the preview images from the top of the front page.
 
 use crate::driver::{Browser, Options, Site};
 use crate::{build, needs, test};
@@ -10,7 +10,8 @@ use std::process::Command;
 const FRAME_MS: u32 = 100;
 /// The animation plays this many times faster than the page.
 const SPEED: u32 = 2;
-/// Takes over the page's clock, so that a slow screenshot loses no frame. `advance(ms)` is true if anything still moves.
+/// A script that replaces the page's animation clock, so that slow screenshots drop no frames. `advance(ms)` returns true while the page is
+/// still animating.
 const CLOCK: &str = "
     let [now, waiting] = [0, []];
     window.requestAnimationFrame = (draw) => waiting.push(draw);
@@ -25,7 +26,7 @@ const CLOCK: &str = "
 
 pub fn run() -> Result<(), String> {
     if let Some(missing) = needs::missing(&[("convert", "imagemagick")]).first() {
-        return Err(format!("found no {missing}; install it"));
+        return Err(format!("{missing} is missing; install it"));
     }
     test::provide_browser()?;
     build::site(&build::quick_site(), build::QUICK)?;
@@ -34,7 +35,7 @@ pub fn run() -> Result<(), String> {
     for (address, language) in [("", "en"), ("ko/", "ko")] {
         let browser = open(&format!("{}{address}", site.address), (1200, 630))?;
         press(&browser, "send")?;
-        // The second caption, with the copies on their way.
+        // Advance to the second caption, while the record is being replicated.
         browser.js("const first = caption().textContent; while (caption().textContent === first) await advance(50); await advance(450)")?;
         save(&browser, &www.join(format!("preview-{language}.png")))?;
     }

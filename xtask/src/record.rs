@@ -1,8 +1,8 @@
 //! `cargo xtask record FILE…`: runs scenarios on real Kafka clusters on this machine and writes the answers into the files.
 //!
 //! Each scenario runs twice, and words that differ between the two runs become `*`. Every node and client is a process in its own network
-//! namespace. Together they run in private network, mount and process namespaces, so a run can't reach the network and leaves nothing behind.
-//! `target/record` keeps the class archives, and each run's data and logs.
+//! namespace. A run has private network, mount and PID namespaces, so it can't reach the network and leaves no processes behind.
+//! `target/record` holds the JVM class-data archives, and each run's data and logs.
 
 mod client;
 mod cluster;
@@ -10,18 +10,18 @@ mod disk;
 mod network;
 mod run;
 
-use kafka_lab::world::error::{ScenarioError};
 use crate::needs::{self, VERSION};
 use kafka_lab::world::command;
+use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::script::{Script, Step};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The last Kafka that supports ZooKeeper, for `profile=3.9-zk`. Its clients are those of [`VERSION`].
+/// The last Kafka version that supports ZooKeeper, for `profile=3.9-zk`. The clients still use the jars of `needs::KAFKA_VERSION`.
 pub(crate) const VERSION_ZK: &str = "3.9.1";
 
-/// Makes nodes load most of their classes. The class archives that this run writes halve the time they take to start.
+/// A scenario that makes nodes load most of their classes. The JVM class-data archives from this run halve the nodes' startup time.
 const WARM_UP: &str = "\
 cluster brokers=1
 topic t replicas=1
@@ -33,11 +33,11 @@ stop 1
 wait 1s
 ";
 
-/// The folders of a recording.
+/// The folders that the recorder uses.
 pub(crate) struct Paths {
     pub(crate) scratch: PathBuf,
     pub(crate) sources: PathBuf,
-    /// Whether nodes write class archives when they exit.
+    /// Whether nodes write JVM class-data archives when they exit.
     pub(crate) archiving: bool,
 }
 
@@ -73,11 +73,11 @@ pub(crate) fn run(files: &[String]) -> Result<(), String> {
         let (first, second) = std::thread::scope(|scope| {
             let first = scope.spawn(|| once(&paths, file, 1));
             let second = once(&paths, file, 2);
-            (first.join().unwrap_or_else(|_| Err("the first run died".to_string())), second)
+            (first.join().unwrap_or_else(|_| Err("the first run panicked".to_string())), second)
         });
         let (first, second) = (first?, second?);
         let merged =
-            merge(&first, &second).map_err(|why| format!("{}: the two runs differ too much to be one recording\n{why}", file.display()))?;
+            merge(&first, &second).map_err(|why| format!("{}: the two runs differ too much to be merged\n{why}", file.display()))?;
         let stars = first.lines().zip(merged.lines()).filter(|(a, b)| a != b).count();
         fs::write(file, merged).map_err(|e| format!("{}: {e}", file.display()))?;
         println!("recorded {}; its two runs differ in {stars} lines", file.display());
@@ -90,7 +90,7 @@ fn read(scenario: &Path) -> Result<Script, String> {
     Script::parse(&text).map_err(|ScenarioError { line, cause: why }| format!("{}:{line}: {why}", scenario.display()))
 }
 
-/// Fails with a list of everything that is missing on this machine.
+/// Fails with a list of all prerequisites that are missing on this machine.
 fn check_needs() -> Result<(), String> {
     let mut missing = Vec::new();
     if !cfg!(target_os = "linux") {
@@ -114,7 +114,7 @@ fn check_needs() -> Result<(), String> {
             missing.push(format!("a JDK of 17 or later (found {})", found.trim()));
         }
     }
-    if missing.is_empty() { Ok(()) } else { Err(format!("recording needs what is missing here: {}", missing.join(", "))) }
+    if missing.is_empty() { Ok(()) } else { Err(format!("missing prerequisites for recording: {}", missing.join(", "))) }
 }
 
 /// Downloads Kafka, compiles the client and creates the class archives, unless they exist.
@@ -130,7 +130,7 @@ fn prepare(paths: &Paths, zookeeper: bool) -> Result<(), String> {
         succeed(Command::new("javac").args(["-nowarn", "-XDsuppressNotes", "-cp", &jars, "-d"]).arg(paths.classes()).arg(&source))?;
     }
     if !paths.archives().exists() {
-        eprintln!("making class archives, so that nodes start faster");
+        eprintln!("creating class-data archives so that nodes start faster");
         let new = paths.scratch.join("archives.new");
         fs::create_dir_all(&new).map_err(|e| format!("{}: {e}", new.display()))?;
         let scenario = paths.scratch.join("warm-up.txt");
@@ -146,7 +146,7 @@ fn succeed(command: &mut Command) -> Result<(), String> {
     if status.success() { Ok(()) } else { Err(format!("{:?} failed: {status}", command.get_program())) }
 }
 
-/// This program as the first process of private namespaces: everything it starts ends with it.
+/// Builds a command that reruns this program as PID 1 of private namespaces, so that all its child processes exit with it.
 fn apart(scenario: &Path, out: &Path) -> Result<Command, String> {
     fs::create_dir_all("/run/netns").map_err(|e| format!("/run/netns: {e}"))?;
     let this = std::env::current_exe().map_err(|e| format!("finding this program: {e}"))?;
@@ -198,7 +198,7 @@ fn merge(a: &str, b: &str) -> Result<String, String> {
 mod tests {
     use super::merge;
 
-    /// Why: a recording must demand exactly what doesn't depend on chance.
+    /// Why: a recording must require exactly the output that is the same in every run.
     #[test]
     fn what_differs_becomes_a_star() {
         let a = "produce p1 t count=2\n----\nt-0@1 t-0@2\n1 start=0 end=7 epochs=0:0 |\n";

@@ -1,4 +1,4 @@
-//! `cargo xtask serve`: builds the page, serves it on loopback, with a cluster or without, and rebuilds it when a source changes.
+//! `cargo xtask serve`: builds the page, serves it on localhost with or without a cluster, and rebuilds it when a source file changes.
 
 use crate::{build, server};
 use std::io::{BufRead, BufReader};
@@ -15,7 +15,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// Builds the page, and goes on doing so if it is asked to.
+    /// Builds the page and, with `--watch`, starts a thread that rebuilds it on changes.
     fn build(&self) -> Result<(), String> {
         let profile = if self.is_release { build::SITE } else { build::QUICK };
         build::site(&build::quick_site(), profile)?;
@@ -34,14 +34,14 @@ impl Options {
     }
 }
 
-/// Serves the page with a cluster behind it, until that is stopped.
+/// Serves the page together with a simulated cluster, until the cluster is stopped.
 pub fn kafka(options: &Options, arguments: &[String]) -> Result<(), String> {
     options.build()?;
     let program = build::program(&build::quick_site(), if options.is_release { "release" } else { "dev" })?;
     let mut serve = Command::new(&program);
     serve.args(["serve", "--page", &options.port.to_string()]).args(arguments).stdout(Stdio::piped());
     let mut cluster = serve.spawn().map_err(|e| format!("{}: {e}", program.display()))?;
-    // The cluster says how it went before it ends.
+    // Forward Ctrl-C instead of exiting, so that the cluster can print its summary.
     let id = cluster.id().to_string();
     ctrlc::set_handler(move || _ = Command::new("kill").args(["-INT", &id]).status()).map_err(|e| e.to_string())?;
     for line in cluster.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines().map_while(Result::ok)) {
@@ -51,7 +51,7 @@ pub fn kafka(options: &Options, arguments: &[String]) -> Result<(), String> {
         }
     }
     let status = cluster.wait().map_err(|e| e.to_string())?;
-    if status.success() { Ok(()) } else { Err(format!("the cluster ended with {status}")) }
+    if status.success() { Ok(()) } else { Err(format!("the cluster exited with {status}")) }
 }
 
 /// Serves the page until it is stopped.
@@ -59,7 +59,7 @@ pub fn page(options: &Options) -> Result<(), String> {
     options.build()?;
     let port = options.port;
     let free = |p| TcpListener::bind(("127.0.0.1", p)).ok();
-    let listener = (port..=port.saturating_add(100)).find_map(free).ok_or(format!("no free port from {port} on"))?;
+    let listener = (port..=port.saturating_add(100)).find_map(free).ok_or(format!("no free port at or above {port}"))?;
     let address = format!("http://{}/", listener.local_addr().map_err(|e| e.to_string())?);
     println!("· serving {address} (Ctrl-C stops it)");
     options.open(&address);

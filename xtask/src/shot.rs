@@ -7,12 +7,12 @@ use std::time::Duration;
 
 /// The window sizes of the screenshots, in CSS pixels.
 const SIZES: [(u32, u32); 5] = [(1440, 900), (1024, 768), (768, 1024), (360, 780), (320, 640)];
-/// True once the program has drawn the cluster.
+/// A script that returns true once the page has rendered the cluster.
 const STANDS: &str = "return !!window.playground && hits('b').length === 3";
 /// How many messages are in flight in each measurement.
 const FLIGHTS: [u32; 3] = [100, 1_000, 10_000];
 
-/// Opens `dist/`, which is built if it is missing.
+/// Opens the lab from `dist/` in a browser. Builds `dist/` first if it is missing.
 pub fn open(options: &Options) -> Result<(Browser, Site), String> {
     test::provide_browser()?;
     let dist = build::root().join("dist");
@@ -33,7 +33,7 @@ fn picture(browser: &Browser, out: &Path, name: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Takes screenshots in every size, language and theme after six seconds, and of a failover.
+/// Takes screenshots of the lab after six seconds in every size, language and theme, and screenshots of a failover.
 pub fn run(out: &Path) -> Result<(), String> {
     std::fs::create_dir_all(out).map_err(|e| format!("{}: {e}", out.display()))?;
     for (language, short) in [("en-US", "en"), ("ko-KR", "ko")] {
@@ -57,8 +57,8 @@ pub fn run(out: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Runs START and measures the script of every frame for five seconds: its callback, and the microtasks in which Yew then updates components.
-/// Returns the median, the 95th percentile and the frames per second.
+/// A script that runs the placeholder START, then measures each frame's script time for five seconds: the frame callback plus the
+/// microtasks in which Yew updates components. It returns the median, the 95th percentile and the frames per second.
 const MEASURE: &str = "
     const frame = window.requestAnimationFrame.bind(window);
     const spent = [];
@@ -82,7 +82,7 @@ const MEASURE: &str = "
         frame(count);
     });";
 
-/// Moves SQUARES squares on a canvas as large as the window.
+/// A script that animates squares on a window-sized canvas. The placeholder SQUARES is their number.
 const BARE_CANVAS: &str = "
     const canvas = document.body.appendChild(document.createElement('canvas'));
     [canvas.width, canvas.height] = [innerWidth, innerHeight];
@@ -100,10 +100,11 @@ fn measure(browser: &Browser, start: &str) -> Result<String, String> {
     Ok(format!("{:>7.2} ms {:>7.2} ms {:>6.1}", number(0), number(1), number(2)))
 }
 
-/// Measures frames with many messages in flight and, because machines differ, frames of a bare canvas with as many squares.
+/// Measures frame times with many messages in flight. As a baseline for the machine, also measures a bare canvas with the same number of
+/// squares.
 pub fn bench() -> Result<(), String> {
     println!("{:>8}   {:<28}   a bare canvas", "", "the page");
-    println!("{:>8}   {:>10} {:>10} {:>6}   {:>10} {:>10} {:>6}", "flights", "median", "95 %", "fps", "median", "95 %", "fps");
+    println!("{:>8}   {:>10} {:>10} {:>6}   {:>10} {:>10} {:>6}", "messages", "median", "95 %", "fps", "median", "95 %", "fps");
     for wanted in FLIGHTS {
         let (browser, _site) = open(&Options::default())?;
         // With acks=0 and no batching, each record is a request of its own. Slow links keep the requests in flight.
@@ -124,7 +125,7 @@ pub fn bench() -> Result<(), String> {
     two_racks()
 }
 
-/// The front page is scrolled through while its figures play.
+/// Measures frame times while the front page scrolls and its figures play.
 fn front_page() -> Result<(), String> {
     let (browser, site) = open(&Options::default())?;
     browser.go(&site.address)?;
@@ -135,17 +136,17 @@ fn front_page() -> Result<(), String> {
     Ok(())
 }
 
-/// The opening scene beside itself with `acks=1`.
+/// Measures frame times with the opening scenario side by side with its `acks=1` twin.
 fn two_racks() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
     browser.click("one('checkbox', 'Keep sending')")?;
     browser.js("const field = document.getElementById('console'); field.value = 'twin acks=1'; field.form.requestSubmit()")?;
     browser.wait_for("return !!one('group', 'B: ')")?;
-    println!("two racks: {}", measure(&browser, "playground.play();")?);
+    println!("two runs side by side: {}", measure(&browser, "playground.play();")?);
     Ok(())
 }
 
-/// A group of 198 consumers over 200 partitions, opened, while records arrive.
+/// Measures frame times with the opened view of a group of 198 consumers and 200 partitions, while records arrive.
 fn many() -> Result<(), String> {
     let (browser, _site) = open(&Options::default())?;
     browser.js("playground.pause(); const field = document.getElementById('console'); \

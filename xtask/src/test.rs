@@ -71,10 +71,15 @@ fn install(what: &str, packages: &[&str], on_macos: &str) -> Result<(), String> 
     if !is_root || !Path::new("/usr/bin/apt-get").exists() {
         let on_debian = format!("sudo apt-get install {} (on Debian)", packages.join(" "));
         let command = if cfg!(target_os = "macos") { on_macos } else { &on_debian };
-        return Err(format!("missing: {what}\nInstall it with: {command}\nOr run the tests that need no browser: cargo xtask test --native"));
+        return Err(format!(
+            "missing: {what}\nInstall it with: {command}\nOr run the tests that need no browser: cargo xtask test --native"
+        ));
     }
     step("updating the package lists", Command::new("apt-get").args(["update", "-qq"]))?;
-    step(&format!("installing {what}"), Command::new("apt-get").args(["install", "-y"]).args(packages).env("DEBIAN_FRONTEND", "noninteractive"))
+    step(
+        &format!("installing {what}"),
+        Command::new("apt-get").args(["install", "-y"]).args(packages).env("DEBIAN_FRONTEND", "noninteractive"),
+    )
 }
 
 /// A check with its duration and result.
@@ -136,7 +141,8 @@ fn page(times: &Times) -> Vec<Check> {
 pub fn lint() -> Result<(), String> {
     build::ensure_target()?;
     provide_linters()?;
-    let for_the_pages = ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
+    let for_the_pages =
+        ["clippy", "--quiet", "--bin", "app", "--bin", "front", "--target", TARGET, "--profile", QUICK, "--", "-D", "warnings"];
     let mut doc = Command::new("cargo");
     doc.args(["doc", "--quiet", "--no-deps", "--lib"]).env("RUSTDOCFLAGS", "-D warnings");
     let checks = thread::scope(|scope| {

@@ -1,5 +1,5 @@
-# Searches one share of `kafka-playground search` in each pod. Put your scenario into the ConfigMap, an image that has `kafka-playground` into `image`, and as
-# many shares as you like into both `completions` and SHARES. Then:
+# Runs one shard of `kafka-playground search` in each pod. Put your scenario into the ConfigMap, set `image` to an image that contains
+# `kafka-playground`, and set both `completions` and SHARES to the number of shards. Then:
 #
 #   kubectl apply --filename kubernetes.yaml
 #   kubectl wait --for=condition=complete --timeout=1h job/search
@@ -37,7 +37,7 @@ spec:
               value: "20"
             - name: SCENARIO
               value: /scenario/scenario.txt
-          # 1 says that something is lost, and is no failure.
+          # Exit code 1 means that the search found data loss. It must not fail the pod.
           command:
             - sh
             - -c

@@ -1,30 +1,30 @@
-//! `kafka-playground compare`: what would have been different in a run, or what is different in another one.
+//! `kafka-playground compare`: compares a run with a modified copy of itself, or with another run.
 
-use kafka_playground::scene::place::Place;
-use kafka_playground::world::error::{ScenarioError};
 use crate::{DIFFERS, GOOD, WRONG, report, run};
+use kafka_playground::lab::Lab;
 use kafka_playground::lab::alternatives::Alternatives;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::comparison::{Comparison, Heard};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::twin::Twin;
-use kafka_playground::lab::Lab;
+use kafka_playground::scene::place::Place;
 use kafka_playground::text::{Lang, twin};
+use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 use std::path::Path;
 
-/// How many differences are told after the first.
+/// How many more differences are printed after the first one.
 const MORE: usize = 10;
 
-/// Compare a run with what it would have been, or with another one; exit with 1 if they differ
+/// Compare a run with a modified copy of itself, or with another run; exit with 1 if they differ
 ///
-/// Prints how both went, and the first difference with its reason. Times alone are no difference.
+/// Prints the outcome of both runs, and the first difference with its cause. Differences in timing alone are ignored.
 #[derive(clap::Args)]
 pub(crate) struct Compare {
-    /// A scenario, a link, or what `serve --save` kept; `-` reads standard input
+    /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
     file: String,
-    /// What is different: `acks=all`, `p1 acks=0`, `profile=3.9-zk`, `seed=7`, `without stop 1`, `kill 1 instead of stop 1`; or another such
-    /// file [default: try what could have been different, and list what that changes]
+    /// The change to apply (`acks=all`, `p1 acks=0`, `profile=3.9-zk`, `seed=7`, `without stop 1`, `kill 1 instead of stop 1`), or a second
+    /// file to compare with [default: try a set of changes and list the effect of each]
     #[arg(value_name = "CHANGE or FILE")]
     other: Vec<String>,
 }
@@ -69,7 +69,7 @@ impl Compare {
     }
 }
 
-/// The run of a file; none if it can't be run, which is printed.
+/// Runs the scenario `text`, read from `file`. Prints the error and returns `None` if it cannot be run.
 fn open(file: &str, text: &str) -> Option<Lab> {
     Player::open(text).map_err(|ScenarioError { line, cause: why }| eprintln!("{file}:{line}: {why}")).ok().map(|player| player.lab)
 }
@@ -81,7 +81,7 @@ fn print(a: &Lab, b: &Lab, comparison: &Comparison, out: &mut impl Write) -> io:
     Ok(if comparison.differences.is_empty() { GOOD } else { DIFFERS })
 }
 
-/// Tries what could have been different, and prints what that would have made of the run.
+/// Reruns the scenario with each candidate change and prints the outcome of each.
 fn alternatives(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
     let mut all = Alternatives::new(lab);
     while all.advance(usize::MAX) {}

@@ -1,8 +1,9 @@
-//! Compares two answers line by line.
+//! Computes a line-by-line diff of a command's expected and actual answer.
 
 use kafka_playground::world::script::answer_matches;
 
-/// Merges both answers: lines begin with `  ` if they match, `- ` if they were expected but not found, `+ ` if found but not expected.
+/// Returns the diff. A line begins with two spaces if it matches, with `- ` if it is only in `expected`, and with `+ ` if it is only in
+/// `found`.
 pub(crate) fn diff(expected: &[String], found: &[String]) -> Vec<String> {
     let same = |i: usize, j: usize| answer_matches(&expected[i..=i], &found[j..=j]);
     // The length of the longest common subsequence from each position on.

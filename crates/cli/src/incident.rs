@@ -1,4 +1,4 @@
-//! `kafka-playground incident`: reads a metadata log from the disk and prints what it says.
+//! `kafka-playground incident`: reads a metadata log from disk and prints an incident report or the cluster state at an offset.
 
 use crate::print;
 use kafka_playground::incident::report::{Absence, Election, Handover, Id, Outage, Report, Risk, Span};
@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The folder __cluster_metadata-0 of any controller or broker, one of its .log files, or what
-    /// `kafka-dump-log.sh --cluster-metadata-decoder` printed; `-` reads standard input
+    /// The __cluster_metadata-0 directory of any controller or broker, one of its .log files, or the output of `kafka-dump-log.sh
+    /// --cluster-metadata-decoder`; `-` reads standard input
     path: String,
     /// Print `describe brokers` and `describe topic` for every topic after the record with this offset
     #[arg(long, value_name = "OFFSET")]
@@ -44,7 +44,7 @@ impl Options {
     }
 }
 
-/// The answers as a scenario's runner gives them in JSON.
+/// Converts the `describe` output in `state` to JSON, with the same `command` and `answer` keys as `run --json`.
 fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
     let answers = state.split("\n\n").filter_map(|answer| {
         let (command, lines) = answer.split_once("\n----\n")?;
@@ -54,7 +54,7 @@ fn json_state(incident: &Incident, offset: i64, state: &str) -> String {
     format!("{}\n", json!({ "offset": offset, "time": time, "state": answers.collect::<Vec<_>>() }))
 }
 
-/// Times are milliseconds since 1970. An outage that had not ended has no `to`.
+/// Formats the report as JSON. Times are milliseconds since the Unix epoch. `to` is null for an outage that had not ended.
 fn json_report(incident: &Incident, report: &Report) -> String {
     let names = |ids: &[Id]| ids.iter().map(|(topic, partition)| incident.name(*topic, *partition)).collect::<Vec<_>>();
     let to = |span: &Span| span.ended.map(|_| span.to);
@@ -100,7 +100,7 @@ fn state(incident: &Incident, offset: i64, lang: Lang) -> Result<String, String>
     }
 }
 
-/// Standard input, a single file, or the files of a log's folder, which may lie deeper in the one that is named.
+/// Reads standard input, a single file, or all files of a metadata log directory, which may be nested below `path`.
 fn files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
     let failed = |error: io::Error| error.to_string();
     if path == "-" {
@@ -121,10 +121,10 @@ fn files(path: &str, lang: Lang) -> Result<Vec<File>, String> {
     entries.iter().map(std::fs::DirEntry::path).filter(|path| path.is_file()).map(|path| file(&path).map_err(failed)).collect()
 }
 
-/// How many folders deep a log is looked for.
+/// How many directory levels are searched for a metadata log.
 const DEEPEST: usize = 6;
 
-/// The folders of metadata logs below this one.
+/// Returns the metadata log directories below `folder`, sorted.
 fn logs(folder: &Path, deepest: usize) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder)? {

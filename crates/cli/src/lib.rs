@@ -1,4 +1,4 @@
-//! The command line: runs scenarios, questions and random faults natively, and reads what real clusters wrote.
+//! The command line: runs scenarios, questions and random faults natively, and reads the metadata logs of real clusters.
 #![allow(clippy::disallowed_methods)] // Only the core must not read the clock.
 
 mod compare;
@@ -29,43 +29,43 @@ struct Arguments {
 }
 
 const AFTER_HELP: &str = "\
-Exit codes: 0 success; 1 an answer or a run differs, or an invariant or a promise is broken; 2 a file or line cannot be read, or a command is refused.
+Exit codes: 0 success; 1 an answer or a run differs, or an invariant or a promise is broken; 2 a file or line is invalid or unreadable, or a command is rejected.
 
 Example: printf 'cluster brokers=3\\ntopic orders partitions=2 replication=3\\ndescribe topic orders\\n' | kafka-playground run -";
 
-// A command with options of its own is described beside them. A line here would hide that text.
+// Subcommands without a doc comment take their help text from their argument struct. A doc comment here would override it.
 #[derive(Subcommand)]
 enum Command {
     Run(run::Run),
     Serve(serve::Serve),
-    /// Report what went wrong in a real cluster, worst first, from its metadata log
+    /// Analyze a real cluster's metadata log and report its incidents, most severe first
     Incident(incident::Options),
     Report(report::Options),
     Compare(compare::Compare),
-    /// Say which acknowledged records a run lost, and why; exit with 1 if there are any
+    /// List the acknowledged records that a run lost, with the cause; exit with 1 if there are any
     Lost {
-        /// A scenario, a link, or what `serve --save` kept; `-` reads standard input
+        /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
         file: String,
     },
-    /// Run a scenario and print its link, to put behind the address of the page
+    /// Run a scenario and print the URL fragment that opens it when appended to the page's URL
     Link {
-        /// A scenario; `-` reads standard input
+        /// A scenario file; `-` reads standard input
         file: String,
     },
-    /// Check, join and draft questions for learners
+    /// Check, combine and draft quiz questions for learners
     #[command(subcommand)]
     Question(question::Command),
     Search(Box<search::Search>),
     #[cfg(any(test, feature = "dev-tools"))]
     #[command(flatten)]
     DevTool(dev_tools::DevTool),
-    /// List the commands of a scenario with an example each, or say what one of them does
+    /// List the scenario commands with an example each, or explain one command
     Help {
         command: Option<String>,
     },
 }
 
-/// How a command ended, as an exit code.
+/// Process exit codes, in order of severity. `AFTER_HELP` describes when each is used.
 const GOOD: u8 = 0;
 const DIFFERS: u8 = 1;
 const WRONG: u8 = 2;
@@ -90,7 +90,7 @@ pub fn main() -> ExitCode {
             lines.iter().try_for_each(|line| writeln!(out, "{line}")).map(|()| GOOD)
         }
     };
-    // A reader may stop early (`| head`); that is not an error.
+    // The process that reads the output may close the pipe early (`| head`). That is not an error.
     match code.and_then(|code| out.flush().map(|()| code)) {
         Ok(code) => ExitCode::from(code),
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
@@ -101,7 +101,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Prints a text, or why there is none.
+/// Writes an `Ok` text to `out` or an `Err` message to stderr, and returns the matching exit code.
 fn print(text: Result<String, String>, out: &mut impl Write) -> io::Result<u8> {
     match text {
         Ok(text) => out.write_all(text.as_bytes()).map(|()| GOOD),
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
     use clap::CommandFactory;
 
-    // clap finds two options of one name, and the like, only when the command is used.
+    // clap detects duplicate option names and similar mistakes only when the affected subcommand is used.
     #[test]
     fn every_command_can_be_parsed() {
         Arguments::command().debug_assert();

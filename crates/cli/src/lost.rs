@@ -1,12 +1,12 @@
-//! `kafka-playground lost`: which acknowledged records a run lost, and what led to it.
+//! `kafka-playground lost`: prints the acknowledged records that a run lost, and the events that caused the loss.
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::{DIFFERS, GOOD, WRONG, run};
 use kafka_playground::lab::Lab;
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::why::{Question, lost_at, why};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{self, Lang};
+use kafka_playground::world::error::ScenarioError;
 use std::io::{self, Write};
 
 pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
@@ -19,10 +19,10 @@ pub(crate) fn print(file: &str, out: &mut impl Write) -> io::Result<u8> {
     }
 }
 
-/// Tells it of a run that is there already.
+/// Prints the lost records of a finished run with their causes, and returns the exit code.
 pub(crate) fn tell(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
     let lost: Vec<_> = lab.world().ledger.lost().collect();
-    // Neighbours were mostly lost together. Their chains are the same but for the moment in which each was written.
+    // Group adjacent records: they were usually lost together, and their causal chains differ only in the time of the write.
     for together in lost.chunk_by(|(a, x), (b, y)| a == b && x.epoch == y.epoch && x.offset + 1 == y.offset) {
         let [(partition, first), ..] = together else { continue };
         let last = together.last().map_or(first.offset, |(_, last)| last.offset);
@@ -36,7 +36,7 @@ pub(crate) fn tell(lab: &Lab, out: &mut impl Write) -> io::Result<u8> {
     Ok(if lost.is_empty() { GOOD } else { DIFFERS })
 }
 
-/// Prints what led to something, a line for each moment.
+/// Prints the chain of events that caused `question`, one event per line.
 pub(crate) fn tell_why(lab: &Lab, question: &Question, out: &mut impl Write) -> io::Result<()> {
     for moment in why(lab, question) {
         let told = text::moment(Lang::En, lab.world(), &moment);

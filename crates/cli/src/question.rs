@@ -1,39 +1,39 @@
-//! `kafka-playground question`: checks questions, joins them to a lesson, and drafts one from a run.
+//! `kafka-playground question`: checks questions, combines them into a lesson, and drafts a question from a run.
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::{GOOD, WRONG, print, run};
 use kafka_playground::question::index::{self, Entry};
 use kafka_playground::question::{FILES, Question, QuestionError, Run, Texts, draft, link_of};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{Lang, clock};
+use kafka_playground::world::error::ScenarioError;
 use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
-/// Lists the questions of a shelf, in their order.
+/// The file that lists the questions of a collection, in order.
 const INDEX: &str = "index.txt";
 
 #[derive(clap::Subcommand)]
 pub(crate) enum Command {
-    /// Run each question with every value to try; say how each run ends, or what is wrong and where
+    /// Run each question with all its "Try it" values; print the outcome of each run, or the error and its location
     ///
     /// docs/guides/questions.md says how to write one.
     Check {
-        /// Folders with a question or an index.txt, or lessons as files
+        /// Folders that contain a question or an index.txt, or lesson files
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<String>,
     },
-    /// Print the link that asks these questions one after another, to put behind the address of the page
+    /// Print the URL fragment that asks these questions in order when appended to the page's URL
     Link {
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<String>,
     },
-    /// Print the same lesson as one text, which the page opens as a file
+    /// Combine these questions into one lesson and print it as text, which the page can open as a file
     Join {
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<String>,
     },
-    /// Write a question about the run of a scenario into a new folder named after it, for you to edit
+    /// Draft a question about a scenario's run, for you to edit, in a new folder named after the scenario
     Draft { file: String },
 }
 
@@ -51,7 +51,7 @@ impl Command {
     }
 }
 
-/// Checks the questions in these folders and lessons, or in those that an `index.txt` lists. True if all are good.
+/// Checks the given question folders and lesson files, or the questions that an `index.txt` lists. Returns true if all are valid.
 fn check(paths: &[String], out: &mut impl Write) -> io::Result<bool> {
     let mut good = true;
     for path in paths.iter().map(Path::new).filter(|path| path.is_dir() || path.extension().is_none_or(|kind| kind != "md")) {
@@ -73,7 +73,7 @@ fn check(paths: &[String], out: &mut impl Write) -> io::Result<bool> {
     Ok(good)
 }
 
-/// Puts the questions of folders and lessons below each other, as one lesson.
+/// Concatenates the questions from folders and lesson files into one lesson.
 fn join(paths: &[String]) -> Result<String, String> {
     let mut lesson = String::new();
     for path in paths.iter().map(Path::new) {
@@ -86,7 +86,7 @@ fn join(paths: &[String]) -> Result<String, String> {
     Ok(lesson)
 }
 
-/// The texts of the question in a folder, or of all in a lesson, each with its name.
+/// Reads the question in a folder, or all questions in a lesson file. Returns a display name and the texts for each.
 fn read(path: &Path) -> Result<Vec<(String, Texts)>, String> {
     let name = path.display();
     if path.is_dir() {
@@ -126,7 +126,7 @@ fn check_shelf(folder: &Path, index: &str, out: &mut impl Write) -> io::Result<b
     Ok(good)
 }
 
-/// Runs a question with all its values, and says how each run ends.
+/// Runs a question with all its "Try it" values and prints the outcome of each run. Returns `None` if the question is invalid.
 fn check_question(name: &str, texts: &Texts, is_in_lesson: bool, out: &mut impl Write) -> io::Result<Option<(Question, Run)>> {
     let checked = Question::parse(texts).and_then(|question| {
         let run = question.run()?;
@@ -134,7 +134,7 @@ fn check_question(name: &str, texts: &Texts, is_in_lesson: bool, out: &mut impl 
         let time = |at| clock(at - EPOCH);
         let (asked, decided) = (time(run.asked_at), time(run.decided_at));
         let mut lines = vec![match run.right {
-            Some(right) => format!("asks at {asked}, `{}` proves right at {decided}", option(right)),
+            Some(right) => format!("asks at {asked}, `{}` is confirmed correct at {decided}", option(right)),
             None => format!("stops at {asked}, ends at {decided}"),
         }];
         if !question.axes().is_empty() {
@@ -154,7 +154,7 @@ fn check_question(name: &str, texts: &Texts, is_in_lesson: bool, out: &mut impl 
     }
 }
 
-/// Writes the draft of a question about a run into a new folder, named after its file.
+/// Writes a draft question about the scenario `run` into a new folder named after `file`.
 fn write_draft(file: &str, run: &str) -> Result<String, String> {
     let name = Path::new(file).file_stem().unwrap_or_default().to_string_lossy();
     let folder = Path::new(if file == "-" || file.contains('#') { "question" } else { &name });
@@ -171,12 +171,13 @@ fn write_draft(file: &str, run: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    // A learner believes the verdict. So each run, with each value of "Try it", must come to an end that its goals know, in both languages.
+    // Learners trust the verdict. Every run, with every "Try it" value, must therefore reach an outcome that the question's goals cover, in
+    // both languages.
     #[test]
     fn every_question_on_the_shelf_holds() {
         let shelf = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/questions").to_owned();
         let mut out = Vec::new();
-        let is_good = check(&[shelf], &mut out).expect("what was checked");
+        let is_good = check(&[shelf], &mut out).expect("the output can be written");
         assert!(is_good, "{}", String::from_utf8_lossy(&out));
     }
 }

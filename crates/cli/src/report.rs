@@ -1,32 +1,32 @@
-//! How a run kept its promises: as text, as JUnit's XML, and as a link to its worst moment.
+//! Reports which promises a run kept or broke: as text, as JUnit XML, and as a link to the worst moment.
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::{DIFFERS, GOOD, WRONG, lost, run};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::review::Review;
 use kafka_playground::lab::{Lab, link};
 use kafka_playground::text::{Lang, promise};
 use kafka_playground::world::World;
+use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::script::Script;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// Longer links are cut off in too many places.
+/// Longer links are not printed, because many tools truncate them.
 const LONGEST_LINK: usize = 8_000;
-/// A run whose text is longer is not run again for its reasons and its link: that could take minutes.
+/// A longer scenario is not replayed to find the causes and build the link, because that could take minutes.
 const LONGEST_TEXT: usize = 3_000_000;
 
-/// Say how a run kept its promises; exit with 1 if it broke one
+/// Report which promises a run kept; exit with 1 if it broke one
 ///
-/// Judges the promises in the scenario, or the usual ones (nothing-lost, stored-once, key-order), and prints the worst first.
-/// `kafka-playground help promise` lists them all.
+/// Checks the promises in the scenario, or the default ones (nothing-lost, stored-once, key-order), and prints the worst result first.
+/// `kafka-playground help promise` lists all promises.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// A scenario, a link, or what `serve --save` kept; `-` reads standard input
+    /// A scenario file, a link, or a recording from `serve --save`; `-` reads standard input
     file: String,
-    /// Also write the report as JUnit's XML
+    /// Also write the report as JUnit XML
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
 }
@@ -55,7 +55,7 @@ pub(crate) fn print(review: &Review, world: &World, out: &mut impl Write) -> io:
     out.write_all(promise::report(Lang::En, review, |node| world.name(node)).as_bytes())
 }
 
-/// Prints why the first broken promise was broken, and the link that opens the run at that moment, if it is short enough.
+/// Prints the cause of the first broken promise and a link that opens the run at that moment. Prints nothing for very long scenarios.
 pub(crate) fn print_worst(text: &str, review: &Review, out: &mut impl Write) -> io::Result<()> {
     if text.len() > LONGEST_TEXT {
         return Ok(());
@@ -63,7 +63,7 @@ pub(crate) fn print_worst(text: &str, review: &Review, out: &mut impl Write) -> 
     let Ok(mut player) = Player::open(text) else { return Ok(()) };
     if let Some(worst) = review.worst() {
         if let Some(question) = review.question(&worst.promise, [&World::new(), player.lab.world()]) {
-            writeln!(out, "What led to the first broken promise:")?;
+            writeln!(out, "Cause of the first broken promise:")?;
             lost::tell_why(&player.lab, &question, out)?;
         }
         worst.at().into_iter().for_each(|at| player.lab.seek(at));
@@ -71,14 +71,16 @@ pub(crate) fn print_worst(text: &str, review: &Review, out: &mut impl Write) -> 
     put_behind("To replay it", &player.lab, text, "", out)
 }
 
-/// Prints the link of a run whose text is known, if it is short enough. `view` is what the page opens with it.
+/// Prints the link to a run, introduced by `why`, unless the link is too long. `text` is the run's scenario, and `view` is the page state
+/// that the link opens.
 pub(crate) fn put_behind(why: &str, lab: &Lab, text: &str, view: &str, out: &mut impl Write) -> io::Result<()> {
     let title = Script::parse(text).map(|script| script.title().to_owned()).unwrap_or_default();
     let link = link::link(lab, &title, view);
-    if link.len() <= LONGEST_LINK { writeln!(out, "{why}, put this behind the address of the page: #{link}") } else { Ok(()) }
+    if link.len() <= LONGEST_LINK { writeln!(out, "{why}, append this to the page's URL: #{link}") } else { Ok(()) }
 }
 
-/// Writes the promises as test cases. A command that was run with the cluster is one, too, with what is wrong with it.
+/// Writes a JUnit XML report with one test case per promise. `command` adds a test case for the user's test command, with its failure
+/// message if any.
 pub(crate) fn write_junit(
     file: &Path,
     name: &str,
@@ -107,12 +109,12 @@ pub(crate) fn write_junit(
         suite.add_test_case(case(promised, wrong));
     }
     for line in &review.in_vain {
-        let wrong = "Nothing has set it off, so what it does was not tested.".to_owned();
+        let wrong = "This command was never triggered, so its effect was not tested.".to_owned();
         suite.add_test_case(case(line.to_string(), Some((wrong.clone(), wrong))));
     }
     let mut report = quick_junit::Report::new("playground");
     report.add_test_suite(suite);
-    // The schema that Jenkins checks by has no such attribute at the root.
+    // The schema that Jenkins validates against does not allow `skipped` on the root element.
     let text = report.to_string().map_err(io::Error::other)?.replacen(r#" skipped="0""#, "", 1);
     fs::write(file, text)
 }

@@ -1,12 +1,12 @@
-//! `kafka-playground run`: runs scenarios and prints their answers, or compares them with those in the file.
+//! `kafka-playground run`: runs scenarios and prints their answers, or compares the answers with the expected ones in the file.
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::diff::diff;
 use crate::{DIFFERS, GOOD, WRONG};
 use kafka_playground::lab::player::Player;
 use kafka_playground::lab::runner::{self, Outcome};
 use kafka_playground::lab::{export, link};
 use kafka_playground::world::canon;
+use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::script::{Script, answer_matches};
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -16,22 +16,22 @@ use std::path::Path;
 /// Without options, prints each scenario with every answer filled in.
 #[derive(clap::Args)]
 pub(crate) struct Run {
-    /// Scenarios or links; `-` reads standard input
+    /// Scenario files or links; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]
     files: Vec<String>,
-    /// Compare the answers with those in the file, where `*` matches any text within a line; exit with 1 if any differs
+    /// Compare the answers with the expected ones in the file, where `*` matches any text within a line; exit with 1 if any differs
     #[arg(long)]
     check: bool,
-    /// Print one JSON object per command: {"line":…,"command":…,"answer":[…]}, with --check also "holds"
+    /// Print one JSON object per command: {"line":…,"command":…,"answer":[…]}; --check adds the key "holds"
     #[arg(long)]
     json: bool,
     /// Print everything that happened, one fact per line; with --json, as {"time":…,"node":…,"fact":…,"text":…}
     #[arg(long)]
     facts: bool,
-    /// Print everything that happened as trace events, which https://ui.perfetto.dev opens
+    /// Print everything that happened as trace events for https://ui.perfetto.dev
     #[arg(long, conflicts_with_all = ["json", "facts"])]
     trace: bool,
-    /// Stop a scenario that has not ended after so many steps
+    /// Stop a scenario that has not finished after this many simulation steps
     #[arg(long, default_value_t = runner::STEPS)]
     steps: u64,
 }
@@ -100,7 +100,7 @@ impl Run {
             }
         }
         if let Some(ScenarioError { line, cause: why }) = &outcome.stopped {
-            // Print the output first, even if both streams go to the same terminal.
+            // Flush first, so that the output precedes the error when stdout and stderr go to the same terminal.
             out.flush()?;
             eprintln!("{file}:{line}: {why}");
             code = WRONG;
@@ -109,7 +109,7 @@ impl Run {
     }
 }
 
-/// The scenario in a file, a link or standard input.
+/// Reads a scenario from a file, from a link, or from standard input if `file` is `-`.
 pub(crate) fn read(file: &str) -> io::Result<String> {
     if let Some((_, link)) = file.split_once('#').filter(|_| !Path::new(file).exists()) {
         return link::read(link).map(|link| link.scenario).map_err(|error| io::Error::other(error.to_string()));
@@ -136,7 +136,7 @@ pub(crate) fn print_link(file: &str, out: &mut impl Write) -> io::Result<u8> {
     }
 }
 
-/// Prints the scenario with the answers of the run, up to where it stopped.
+/// Prints the scenario with the run's answers filled in, up to the line where the run stopped.
 fn print_scenario(text: &str, outcome: &Outcome, script: &Script, out: &mut impl Write) -> io::Result<()> {
     let Some(ScenarioError { line, .. }) = &outcome.stopped else { return out.write_all(script.print(&outcome.answers).as_bytes()) };
     let before: String = text.split_inclusive('\n').take(line.saturating_sub(1)).collect();

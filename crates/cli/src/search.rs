@@ -1,6 +1,5 @@
-//! `kafka-playground search`: the fewest and mildest faults that lose data, looked for on all cores, or on many machines.
+//! `kafka-playground search`: finds the fewest and mildest faults that lose data, using all cores or several machines.
 
-use kafka_playground::world::error::{LineError, ScenarioError};
 use crate::{DIFFERS, GOOD, WRONG, lost, run};
 use kafka_playground::lab::player::Player;
 use kafka_playground::search::fault::{Kind, NodeSelector};
@@ -11,58 +10,62 @@ use kafka_playground::search::{self, SearchError};
 use kafka_playground::sim::Micros;
 use kafka_playground::text::{Lang, clock, list, span};
 use kafka_playground::world::command::Command as Line;
+use kafka_playground::world::error::{LineError, ScenarioError};
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Barrier, Mutex};
 use std::thread;
 
-/// How many steps of a cluster are done before a core looks whether the others have found something.
+/// How many simulation steps a thread runs before it checks whether another thread has found a violation.
 const PORTION: usize = 10_000;
-/// Shares for each core. Some take longer than others.
+/// Each core gets several shards, because some shards take longer than others.
 const PARTS: usize = 4;
 
-/// Find the fewest and mildest faults that lose an acknowledged record, or say what was tried
+/// Find the fewest and mildest faults that lose an acknowledged record, or list the cases that were tried
 ///
-/// Tries every fault at every instant at which it can make a difference: none, one, two and so on. It ends with 1 if a record is lost.
+/// Injects every fault at every instant at which it can make a difference: first no fault, then one, then two, and so on. Exits with 1 if a
+/// record is lost.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub(crate) struct Search {
     #[command(subcommand)]
     command: Option<Command>,
-    /// A scenario or link; `-` reads standard input. From its end on, faults strike
+    /// A scenario file or link; `-` reads standard input. Fault injection starts where the scenario ends
     #[arg(required = true)]
     file: Option<String>,
-    /// What must not break: nothing-lost, nothing-read-lost, stored-once, key-order, read-once, "read-within 30s" and so on, as `kafka-playground help promise` says
+    /// The promise to check: nothing-lost, nothing-read-lost, stored-once, key-order, read-once, "read-within 30s" and others; see
+    /// `kafka-playground help promise`
     #[arg(long, default_value = "nothing-lost")]
     promise: String,
-    /// How many faults there are at most in one run
+    /// Maximum number of faults in one run
     #[arg(long, value_name = "N", default_value_t = 2)]
     faults: usize,
-    /// What fails: slow, stop, pause, cut-one-way, cut, kill, power-loss, lose-disk [default: stop,pause,cut,kill]
+    /// Kinds of fault to inject: slow, stop, pause, cut-one-way, cut, kill, power-loss, lose-disk [default: stop,pause,cut,kill]
     #[arg(long, value_delimiter = ',', value_parser = kind)]
     kinds: Vec<Kind>,
-    /// Who fails, and between whom links do: brokers, controllers, clients, or names
+    /// Nodes that can fail, along with the network links between them: brokers, controllers, clients, or node names
     #[arg(long, value_delimiter = ',', default_value = "brokers")]
     nodes: Vec<String>,
-    /// Leave out a fault by its command, or a node by its name: "cut 1 2", broker-3
+    /// Exclude a fault by its command, or a node by its name: "cut 1 2", broker-3
     #[arg(long, value_name = "WHAT")]
     without: Vec<String>,
     /// How long each fault lasts [default: long enough for the controller to notice]
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     lasts: Option<Micros>,
-    /// What clients do when faults begin: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends two records]
+    /// Client commands to run when fault injection starts: "send p1 orders", "after 10ms send p1 orders" [default: a producer sends two
+    /// records]
     #[arg(long, value_name = "COMMAND")]
     meanwhile: Vec<String>,
-    /// How many random runs follow, with more faults, slower links and other traffic
+    /// Number of random runs after the systematic search, with more faults, slower links and different traffic
     #[arg(long, value_name = "N", default_value_t = 0)]
     random: usize,
-    /// Let faults strike at every step, to check what is left out otherwise
+    /// Inject faults at every step, including the steps that are normally skipped (slow)
     #[arg(long)]
     every_step: bool,
-    /// Try a fault again in equal states, to check what is left out otherwise
+    /// Inject a fault even in states equal to one already tried, which are normally skipped (slow)
     #[arg(long)]
     equal_states: bool,
-    /// Search only the I-th of N equal shares, from 1/N to N/N
+    /// Search only the I-th of N equal shards, from 1/N to N/N
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
     shard: (u64, u64),
     /// Print the results as JSON, for `kafka-playground search merge`
@@ -72,20 +75,20 @@ pub(crate) struct Search {
 
 #[derive(clap::Subcommand)]
 enum Command {
-    /// Put the results of several shares together
+    /// Merge the results of several shards
     Merge {
-        /// What `kafka-playground search --shard I/N --json` printed
+        /// Files with the output of `kafka-playground search --shard I/N --json`
         #[arg(required = true)]
         files: Vec<String>,
-        /// Print them as JSON again
+        /// Print the merged result as JSON
         #[arg(long)]
         json: bool,
     },
-    /// Restart all brokers one by one, again and again, and count the runs that lose an acknowledged record
+    /// Run many rolling restarts of all brokers, and count the runs that lose an acknowledged record
     Odds {
-        /// A scenario or link whose producers go on sending (`rate`); `-` reads standard input
+        /// A scenario file or link whose producers keep sending (`rate`); `-` reads standard input
         file: String,
-        /// How many runs
+        /// Number of runs
         #[arg(long, value_name = "N", default_value_t = 1_000)]
         runs: usize,
     },
@@ -118,8 +121,11 @@ impl Search {
         }
         let file = self.file.unwrap_or_default();
         let usual = Question::new(&run::read(&file)?);
-        let parse = |line: &String| Line::parse(line).map_err(|error| SearchError::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))));
-        let (meanwhile, promise) = match (self.meanwhile.iter().map(parse).collect(), search::promise(&format!("promise {}", self.promise))) {
+        let parse = |line: &String| {
+            Line::parse(line).map_err(|error| SearchError::Meanwhile(line.as_str().into(), Box::new(LineError::Unreadable(error))))
+        };
+        let (meanwhile, promise) = match (self.meanwhile.iter().map(parse).collect(), search::promise(&format!("promise {}", self.promise)))
+        {
             (Ok(meanwhile), Ok(promise)) => (meanwhile, promise),
             (Err(wrong), _) | (_, Err(wrong)) => return refused(told(&file, wrong)),
         };
@@ -155,7 +161,7 @@ fn refused(why: String) -> io::Result<u8> {
     Ok(WRONG)
 }
 
-/// Says what is wrong with a question, and where.
+/// Formats a search error with the file or option that caused it.
 fn told(file: &str, wrong: SearchError) -> String {
     match wrong {
         SearchError::Scenario(ScenarioError { line, cause: why }) => format!("{file}:{line}: {why}"),
@@ -165,7 +171,7 @@ fn told(file: &str, wrong: SearchError) -> String {
     }
 }
 
-/// Restarts all brokers one by one in so many runs, on all cores. Also returns what can tell more about one of them.
+/// Simulates `runs` rolling restarts on all cores. Returns their outcomes, and an `Odds` for analyzing one of them further.
 fn odds(scenario: &str, runs: usize) -> Result<(Odds, Vec<Outcome>), SearchError> {
     let all = Odds::new(scenario, &Plan::RESTART, Share::ALL)?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
@@ -190,7 +196,7 @@ fn print_odds(odds: &Odds, outcomes: &[Outcome], out: &mut impl Write) -> io::Re
     lost.sort_unstable_by_key(|(at, of)| (*at, of.number));
     writeln!(out, "{} of {} rolling restarts lose an acknowledged record.", lost.len(), outcomes.len())?;
     let Some((_, first)) = lost.first() else { return Ok(GOOD) };
-    // At most ten of the instants, the last one among them.
+    // Print at most ten of the loss times, always including the last one.
     let tenth = lost.len().div_ceil(10);
     for (count, (at, _)) in (1..).zip(&lost).filter(|(count, _)| count % tenth == 0 || *count == lost.len()) {
         writeln!(out, "  by {}: {count}", clock(*at))?;
@@ -198,15 +204,15 @@ fn print_odds(odds: &Odds, outcomes: &[Outcome], out: &mut impl Write) -> io::Re
     writeln!(out, "\nThe scenario that replays one of them:\n{}", first.scenario)?;
     out.flush()?;
     if let Some(at) = odds.decided_at(first) {
-        writeln!(out, "From {} on, nothing could save its record: {FORKS} of {FORKS} continuations lose it too.", clock(at))?;
+        writeln!(out, "From {} on, the loss was unavoidable: {FORKS} of {FORKS} continuations lose the record too.", clock(at))?;
     }
     Ok(DIFFERS)
 }
 
-/// Searches a share on all cores, level by level. With `first`, it ends as soon as anything is lost. Unless it is `silent`,
-/// it tells each finished level.
+/// Searches one shard on all cores, one level (number of faults) at a time. With `first`, stops at the first violation. Unless `silent`,
+/// prints progress after each level.
 fn search(question: &Question, share: Share, first: bool, silent: bool) -> Result<Report, SearchError> {
-    // This also adds to the question what it leaves open.
+    // Creating a search also fills in the defaults that the spec leaves unset.
     let question = search::Search::new(question.clone(), share)?.report().question.clone();
     // Commands and worlds are not `Send`, so threads exchange JSON, as the shards on separate machines do.
     let question = serde_json::to_string(&question).expect("a search can be written as JSON");
@@ -215,7 +221,7 @@ fn search(question: &Question, share: Share, first: bool, silent: bool) -> Resul
     let (barrier, lost_at, levels) = (Barrier::new(cores), AtomicUsize::new(usize::MAX), Mutex::new(Vec::<Level>::new()));
     let on_core = |core: usize| {
         let question: Question = serde_json::from_str(&question).expect("the JSON written above");
-        // A world can't move to another thread, so each makes its own.
+        // A `World` is not `Send`, so each thread creates its own searches.
         let own = parts.iter().skip(core).step_by(cores);
         let mut searches: Vec<_> = own.filter_map(|part| search::Search::new(question.clone(), *part).ok()).collect();
         for level in 0..=question.faults {
@@ -248,11 +254,11 @@ fn search(question: &Question, share: Share, first: bool, silent: bool) -> Resul
         all.merge(part).expect("parts of one search");
         all
     });
-    let merged = merged.expect("a share has parts");
+    let merged = merged.expect("a shard has at least one part");
     Ok(Report { shares: vec![share], ..merged })
 }
 
-/// Tells a finished level while the next one is searched.
+/// Prints a progress line for a finished level to stderr.
 fn say_level(levels: &Mutex<Vec<Level>>, faults: usize) {
     let Ok(levels) = levels.lock() else { return };
     let of = levels.iter().filter(|level| level.faults == faults);
@@ -280,7 +286,7 @@ fn merge(files: &[String]) -> Result<Report, String> {
     for file in files {
         let wrong = |error: &dyn std::fmt::Display| format!("{file}: {error}");
         let text = std::fs::read_to_string(file).map_err(|error| wrong(&error))?;
-        // The logs of all pods in one file are several results.
+        // A file may hold several reports, such as the concatenated logs of all Kubernetes pods.
         for report in serde_json::Deserializer::from_str(&text).into_iter::<Report>() {
             let report = report.map_err(|error| wrong(&error))?;
             match &mut all {
@@ -292,7 +298,7 @@ fn merge(files: &[String]) -> Result<Report, String> {
     all.ok_or_else(|| "found no results".into())
 }
 
-/// Says what was tried and found, and no more than that.
+/// Prints the search's findings and which cases were and were not tried. Returns the exit code.
 fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
     let code = if report.found.is_some() { DIFFERS } else { GOOD };
     if json {
@@ -309,7 +315,7 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
         None if question.promise == Question::new("").promise => writeln!(out, "No loss found.")?,
         None => writeln!(out, "Nothing found that breaks `{}`.", question.promise)?,
     }
-    writeln!(out, "\nTried, each for {}: {}", span(Lang::En, question.lasts.unwrap_or_default()), report.faults.join(", "))?;
+    writeln!(out, "\nFaults tried, each lasting {}: {}", span(Lang::En, question.lasts.unwrap_or_default()), report.faults.join(", "))?;
     writeln!(out, "Meanwhile: {}", list(&question.meanwhile))?;
     for level in &report.levels {
         let unfinished = if level.is_done { "" } else { " so far" };
@@ -320,7 +326,7 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
     }
     if !report.is_whole() {
         let shares: Vec<String> = report.shares.iter().map(|share| format!("{}/{}", share.index + 1, share.of)).collect();
-        writeln!(out, "These are only the shares {}.", shares.join(", "))?;
+        writeln!(out, "These results cover only the shards {}.", shares.join(", "))?;
     }
     let left_out = Kind::ALL.iter().filter(|(_, kind)| !question.kinds.contains(kind)).map(|(name, _)| name.to_string());
     let mut left_out: Vec<String> = left_out.chain(question.spared.iter().cloned()).collect();
@@ -338,24 +344,24 @@ fn print(report: &Report, json: bool, out: &mut impl Write) -> io::Result<u8> {
     Ok(code)
 }
 
-/// Repeats the search with one setting changed, for each that people would change.
+/// Repeats the search for each candidate fix, with that one setting changed, and prints whether the promise then holds.
 fn print_remedies(report: &Report, share: Share, out: &mut impl Write) -> io::Result<()> {
     let level = report.levels.last().map_or(0, |level| level.faults);
-    writeln!(out, "What would have saved it?")?;
+    writeln!(out, "Which setting would have prevented it?")?;
     for remedy in remedies(&report.question.scenario) {
         let question = Question { scenario: remedy.scenario, faults: level, random: 0, ..report.question.clone() };
         let Ok(again) = search(&question, share, true, true) else { continue };
         let tried = again.levels.last().map_or(0, |level| level.tally.tried());
         match again.levels.iter().any(|level| level.tally.broken > 0) {
             true => writeln!(out, "  {}: still broken", remedy.setting)?,
-            false => writeln!(out, "  {}: kept in {tried} cases with {}", remedy.setting, faults(level))?,
+            false => writeln!(out, "  {}: promise kept in {tried} cases with {}", remedy.setting, faults(level))?,
         }
         out.flush()?;
     }
     Ok(())
 }
 
-/// Reads `I/N`.
+/// Parses a shard argument of the form `I/N`, where `I` counts from 1.
 pub(crate) fn shard(text: &str) -> Result<(u64, u64), String> {
     let parts = text.split_once('/').and_then(|(share, shares)| Some((share.parse().ok()?, shares.parse().ok()?)));
     parts.filter(|(share, shares)| (1..=*shares).contains(share)).ok_or_else(|| "expected I/N, from 1/N to N/N".into())

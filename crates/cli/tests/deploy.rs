@@ -1,6 +1,6 @@
-//! The scripts in `deploy/` search every share, and the results merge into the whole search.
+//! Tests that the scripts in `deploy/` search every shard, and that the merged results equal an unsharded search.
 //!
-//! Why: nobody should find a mistake in them on twenty rented machines.
+//! Why: users should not discover a bug in these scripts after renting twenty machines.
 #![allow(clippy::unwrap_used)]
 
 use serde_json::Value;
@@ -21,7 +21,7 @@ fn deploy() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy")
 }
 
-/// An empty folder with the scenario.
+/// Creates a fresh folder that contains only the scenario.
 fn folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     _ = fs::remove_dir_all(&folder);
@@ -30,7 +30,7 @@ fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// A shell command that finds `kafka-playground`, as in the image or on the machine of a cluster.
+/// Builds a shell command with `kafka-playground` on its PATH, as in the container image or on a cluster node.
 fn shell(folder: &Path, arguments: &[&str], variables: &[(&str, String)]) -> Command {
     let program = Path::new(env!("CARGO_BIN_EXE_kafka-playground")).parent().unwrap().to_owned();
     let path = env::join_paths([program].into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap()))).unwrap();
@@ -40,7 +40,7 @@ fn shell(folder: &Path, arguments: &[&str], variables: &[(&str, String)]) -> Com
     shell
 }
 
-/// Runs all tasks at once, and returns what they print.
+/// Runs all tasks in parallel and returns their concatenated output.
 fn run(tasks: impl Iterator<Item = Command>) -> String {
     let running: Vec<_> = tasks.map(|mut task| task.spawn().unwrap()).collect();
     let done = running.into_iter().map(|task| task.wait_with_output().unwrap());
@@ -51,7 +51,7 @@ fn run(tasks: impl Iterator<Item = Command>) -> String {
     .collect()
 }
 
-/// How many cases of each level there are and were tried, and what was found.
+/// Extracts the number of total and tried cases for each level, and the fault kinds found, from a JSON report.
 fn result(report: &str) -> (Vec<[u64; 2]>, Value) {
     let report: Value = serde_json::from_str(report).unwrap();
     let count = |level: &Value| {
@@ -81,7 +81,8 @@ fn a_slurm_array_searches_everything() {
 fn a_kubernetes_job_searches_everything() {
     let folder = folder("kubernetes");
     let manifest = fs::read_to_string(deploy().join("kubernetes.yaml")).unwrap();
-    let command = manifest.lines().find_map(|line| line.trim().strip_prefix("- ").filter(|item| item.starts_with("kafka-playground "))).unwrap();
+    let command =
+        manifest.lines().find_map(|line| line.trim().strip_prefix("- ").filter(|item| item.starts_with("kafka-playground "))).unwrap();
     let index = |task: usize| [("JOB_COMPLETION_INDEX", task.to_string()), ("SHARES", SHARES.to_string())];
     let logs = run((0..SHARES).map(|task| shell(&folder, &["-c", command], &index(task))));
     fs::write(folder.join("results.json"), logs).unwrap();

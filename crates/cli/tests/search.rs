@@ -1,4 +1,4 @@
-//! `kafka-playground search` on several machines: their results put together are those of one.
+//! Tests that merging the shards of `kafka-playground search` gives the same result as a search on one machine.
 
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// Runs a command in a folder, with `kafka-playground` in the path, and returns its exit code and what it printed.
+/// Runs a command in `folder` with `kafka-playground` on the PATH. Returns the exit code and standard output.
 fn run(folder: &Path, command: &mut Command) -> (Option<i32>, String) {
     let program = Path::new(env!("CARGO_BIN_EXE_kafka-playground")).parent().expect("a folder").to_path_buf();
     let known = std::env::var_os("PATH").unwrap_or_default();
@@ -33,7 +33,8 @@ fn playground(folder: &Path, arguments: &[&str]) -> (Option<i32>, String) {
     run(folder, Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("search").args(arguments))
 }
 
-/// What doesn't depend on who searched what: how many cases there were at each level, whether any loses a record, and the faults that do.
+/// Extracts the parts of a report that do not depend on sharding: the case counts of each level, whether a record was lost, and the faults
+/// that lost it.
 fn essence(report: &str) -> Vec<String> {
     let report: Value = serde_json::from_str(report).expect("a report");
     let levels = report["levels"].as_array().expect("levels").iter().map(|level| {
@@ -46,7 +47,7 @@ fn essence(report: &str) -> Vec<String> {
 
 #[test]
 fn shares_of_a_search_add_up() {
-    // Why: a Slurm array or a Kubernetes Job must say the same as one machine that had more time.
+    // Why: a Slurm array or a Kubernetes Job must give the same result as a longer search on one machine.
     const SHARES: u32 = 3;
     let folder = folder("shares");
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/slurm.sh");
@@ -61,7 +62,7 @@ fn shares_of_a_search_add_up() {
     assert_eq!(code, Some(1), "a record is lost");
     let (_, alone) = playground(&folder, &["scenario.txt", "--json"]);
     assert_eq!(essence(&merged), essence(&alone));
-    // One share too few is said.
+    // The report points out a missing shard.
     let (_, text) = playground(&folder, &[&["merge"], &files[1..]].concat());
-    assert!(text.contains("only the shares 2/3, 3/3"), "{text}");
+    assert!(text.contains("only the shards 2/3, 3/3"), "{text}");
 }

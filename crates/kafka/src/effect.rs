@@ -1,12 +1,12 @@
-//! What a node can do: every handler gets [`Effects`] and changes the world outside its node through nothing else.
+//! Side effects of a node. Every handler receives an [`Effects`], which is its only way to affect anything outside its node.
 
 use crate::fact::Fact;
 use crate::protocol::group::GroupResponse;
 use crate::protocol::{Broken, Request, Response};
-use crate::timer::Timer;
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
 use crate::sim::{Micros, NodeId};
+use crate::timer::Timer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -21,38 +21,38 @@ pub enum Channel {
     Heartbeat,
     /// A broker's fetches of the metadata log.
     Metadata,
-    /// A broker's questions to a transaction coordinator.
+    /// A broker's requests to a transaction coordinator to verify or add partitions.
     Verification,
-    /// A transaction coordinator's markers.
+    /// A transaction coordinator's WriteTxnMarkers requests.
     Markers,
 }
 
-/// Identifies a call on the caller's side.
+/// Identifies a request on the sender's side, so that the sender can match the [`Reply`] to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CallId(pub u64);
 
-/// A request as its receiver gets it.
+/// A request received by a node.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Incoming {
-    /// What the response goes to.
+    /// The handle used to respond to this request.
     pub ticket: Ticket,
     pub from: NodeId,
     pub request: Rc<Request>,
 }
 
-/// How a call ended, with the request that it belongs to.
+/// The result of a call, together with the original request.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Reply {
     pub call: CallId,
     /// The peer that was called.
     pub from: NodeId,
     pub request: Rc<Request>,
-    /// The response, or how the connection broke.
+    /// The response, or the connection error.
     pub result: Result<Response, Broken>,
 }
 
 impl Reply {
-    /// The response of a group coordinator, if this is one.
+    /// Returns the response if it is a group coordinator's.
     pub fn group(&self) -> Option<&GroupResponse> {
         match &self.result {
             Ok(Response::Group(answer)) => Some(answer),
@@ -61,21 +61,22 @@ impl Reply {
     }
 }
 
+/// An action that a node's handler asks the simulation to perform.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// Send a request; a [`Reply`] comes back in any case. Opens a connection if there is none.
+    /// Send a request, opening a connection if there is none. The node gets a [`Reply`] even if the request fails.
     Call { call: CallId, to: NodeId, channel: Channel, request: Rc<Request>, timeout: Micros },
     /// Send a request that gets no response (acks=0). The [`Reply`] comes as soon as the request is written to the socket.
     Tell { call: CallId, to: NodeId, channel: Channel, request: Rc<Request> },
     /// Respond to a request.
     Answer { ticket: Ticket, response: Response },
-    /// End a request without a response; with `close`, also close its connection, which is how a broker refuses acks=0.
+    /// End a request without a response. With `close`, also close its connection, which is how a broker rejects a request with acks=0.
     Hangup { ticket: Ticket, close: bool },
-    /// Close the connection to a peer; calls on it break.
+    /// Close the connection to a peer; its in-flight calls fail.
     Disconnect { to: NodeId, channel: Channel },
-    /// Set a timer of this node.
+    /// Set a timer on this node.
     Wake { at: Micros, timer: Timer },
-    /// State what happened.
+    /// Report a fact to the observers.
     Fact(Fact),
     /// End this process: a controlled shutdown is complete, or a client has closed.
     Exit,
@@ -83,14 +84,14 @@ pub enum Effect {
 
 /// Collects the effects of one handler, and is its source of randomness.
 pub struct Effects<'a> {
-    /// The node's own random numbers.
+    /// The node's random number generator.
     pub rng: &'a mut Rng,
     next_call: &'a mut u64,
     list: Vec<Effect>,
 }
 
 impl<'a> Effects<'a> {
-    /// `next_call` is the world's counter of calls; `list` is an empty buffer to reuse.
+    /// Creates an empty collector. `next_call` is the world's call id counter; `list` is an empty buffer to reuse.
     pub fn new(rng: &'a mut Rng, next_call: &'a mut u64, list: Vec<Effect>) -> Self {
         Effects { rng, next_call, list }
     }
@@ -100,7 +101,7 @@ impl<'a> Effects<'a> {
         CallId(*self.next_call)
     }
 
-    /// Sends a request; the call breaks after `timeout`.
+    /// Sends a request. The call fails if no response arrives within `timeout`.
     pub fn call(&mut self, to: NodeId, channel: Channel, request: Request, timeout: Micros) -> CallId {
         let call = self.call_id();
         self.list.push(Effect::Call { call, to, channel, request: Rc::new(request), timeout });
@@ -114,12 +115,12 @@ impl<'a> Effects<'a> {
         call
     }
 
-    /// Responds to a request.
+    /// Sends the response to the request that `ticket` identifies.
     pub fn answer(&mut self, ticket: Ticket, response: Response) {
         self.list.push(Effect::Answer { ticket, response });
     }
 
-    /// Ends a request without a response, and with `close` also its connection.
+    /// Ends a request without a response. With `close`, also closes its connection.
     pub fn hang_up(&mut self, ticket: Ticket, close: bool) {
         self.list.push(Effect::Hangup { ticket, close });
     }
@@ -129,21 +130,22 @@ impl<'a> Effects<'a> {
         self.list.push(Effect::Disconnect { to, channel });
     }
 
-    /// Sets a timer.
+    /// Sets a timer that fires at time `at`.
     pub fn wake(&mut self, at: Micros, timer: Timer) {
         self.list.push(Effect::Wake { at, timer });
     }
 
-    /// States what happened.
+    /// Reports a fact to the observers.
     pub fn fact(&mut self, fact: Fact) {
         self.list.push(Effect::Fact(fact));
     }
 
+    /// Ends this node's process.
     pub fn exit(&mut self) {
         self.list.push(Effect::Exit);
     }
 
-    /// The effects, in order.
+    /// Returns the collected effects in the order in which they were added.
     pub fn into_list(self) -> Vec<Effect> {
         self.list
     }

@@ -16,17 +16,17 @@ macro_rules! errors {
         }
 
         impl ErrorCode {
-            /// Every error.
+            /// All error codes.
             pub const ALL: &'static [ErrorCode] = &[$(ErrorCode::$variant),*];
 
-            /// Kafka's number.
+            /// The numeric code in Kafka's protocol.
             pub const fn code(self) -> i16 {
                 match self {
                     $(ErrorCode::$variant => $code,)*
                 }
             }
 
-            /// Kafka's name.
+            /// The constant's name in Kafka's `Errors`, such as `NOT_LEADER_OR_FOLLOWER`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(ErrorCode::$variant => $name,)*
@@ -142,12 +142,12 @@ errors! {
 }
 
 impl ErrorCode {
-    /// The error of this name.
+    /// Looks up an error by its Kafka name.
     pub fn from_name(name: &str) -> Option<ErrorCode> {
         Self::ALL.iter().copied().find(|error| error.name() == name)
     }
 
-    /// What the application sees: a broker's own fault only has the name of the exception's class.
+    /// The exception that the application sees. UNKNOWN_SERVER_ERROR is reported by its exception class name instead of its code.
     pub fn seen(self) -> Exception {
         if self == ErrorCode::UnknownServerError { Exception::UnknownServer } else { self.into() }
     }
@@ -156,7 +156,7 @@ impl ErrorCode {
         self == ErrorCode::None
     }
 
-    /// Whether clients retry by themselves: the exception is a RetriableException.
+    /// Whether clients retry automatically (the exception is a `RetriableException`).
     pub fn is_retriable(self) -> bool {
         use ErrorCode as E;
         self.is_invalid_metadata()
@@ -182,7 +182,7 @@ impl ErrorCode {
             )
     }
 
-    /// Whether clients refresh their metadata first: the exception is an InvalidMetadataException.
+    /// Whether clients refresh their metadata before retrying (the exception is an `InvalidMetadataException`).
     pub fn is_invalid_metadata(self) -> bool {
         use ErrorCode as E;
         matches!(
@@ -210,7 +210,7 @@ impl fmt::Display for ErrorCode {
     }
 }
 
-/// What a client throws: an error of the protocol, or an exception without a code.
+/// An exception that a client throws: either a protocol error or an exception that has no error code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Exception {
     Error(ErrorCode),
@@ -219,7 +219,7 @@ pub enum Exception {
     CommitFailed,
     IllegalArgument,
     IllegalState,
-    /// The exception behind most errors that have no class of their own.
+    /// A plain `KafkaException`, used for most errors that have no class of their own.
     Kafka,
     LogTruncation,
     NoOffsetForPartition,
@@ -230,7 +230,7 @@ pub enum Exception {
 }
 
 impl Exception {
-    /// Its name, as answers show it.
+    /// The name shown in command results.
     pub fn name(self) -> &'static str {
         match self {
             Exception::Error(error) => error.name(),
@@ -255,7 +255,7 @@ impl From<ErrorCode> for Exception {
     }
 }
 
-// Answers list them by their names.
+// Command results list exceptions sorted by name.
 impl Ord for Exception {
     fn cmp(&self, other: &Exception) -> Ordering {
         self.name().cmp(other.name())

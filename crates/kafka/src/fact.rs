@@ -1,4 +1,4 @@
-//! What can happen: the closed list of facts that nodes state.
+//! Facts: everything that a node can report as having happened.
 
 mod identity;
 
@@ -23,7 +23,7 @@ pub enum PartitionChoice {
     Key { hash: i32, partitions: i32 },
     /// The sticky partition (KIP-794).
     Sticky,
-    /// The next partition in turn.
+    /// The next partition in round-robin order.
     RoundRobin,
 }
 
@@ -32,80 +32,80 @@ pub enum PartitionChoice {
 pub enum RemovedBy {
     /// `retention.ms` or `retention.bytes`.
     Retention,
-    /// An administrator.
+    /// A DeleteRecords request from an administrator.
     DeleteRecords,
 }
 
-/// Who ended a transaction.
+/// The reason why a transaction ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionEnd {
-    /// Its producer.
+    /// The producer committed or aborted the transaction.
     Asked,
-    /// A new producer with the same transactional id.
+    /// A new producer with the same transactional id fenced the old one.
     Fenced,
-    /// The coordinator, after `transaction.timeout.ms`.
+    /// The coordinator aborted the transaction after `transaction.timeout.ms`.
     TimedOut,
 }
 
-/// What became of records that a share group reads.
+/// A state change of records in a share group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ShareChange {
-    /// A member got them; `deliveries` counts how often somebody has.
+    /// A member acquired the records; `deliveries` is their delivery count.
     Acquired { deliveries: i32 },
-    /// A member has accepted them.
+    /// A member accepted the records.
     Accepted,
-    /// A member gave them back.
+    /// A member released the records for redelivery.
     Released,
-    /// A member needs more time.
+    /// A member renewed its acquisition lock to get more time.
     Renewed,
-    /// A member wants nobody to get them again.
+    /// A member rejected the records, so they are not delivered again.
     Rejected,
-    /// A member had them for too long.
+    /// The acquisition lock expired.
     LockExpired,
-    /// A member is gone that had them.
+    /// The share session of the member that held the records ended.
     MemberGone,
-    /// They were delivered as often as allowed, and nobody gets them again.
+    /// The records reached the delivery count limit and are not delivered again.
     Archived { deliveries: i32 },
-    /// They are in the dead-letter queue.
+    /// The records were written to the dead-letter queue.
     DeadLettered,
 }
 
-/// Something that happened at a node. The trace adds when and why.
+/// Something that happened at a node. The trace adds the time and the cause.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Fact {
     // ---- producers
-    /// A record got a partition and waits to be sent.
+    /// A record was assigned a partition and is waiting to be sent.
     RecordSent { record: RecordId, partition: TopicPartition, key: Option<Rc<str>>, choice: PartitionChoice },
     /// The leader acknowledged a record; `offset` is `None` with acks=0.
     RecordAcknowledged { record: RecordId, partition: TopicPartition, offset: Option<i64>, sent_at: Micros },
-    /// A client outside of the simulation has sent a batch, and waits for its ack.
+    /// An external client sent a batch and is waiting for the acknowledgement.
     BatchSent { partition: TopicPartition, records: i32 },
-    /// A client outside of the simulation got the ack for a batch.
+    /// An external client received the acknowledgement for a batch.
     BatchAcknowledged {
         partition: TopicPartition,
         base_offset: i64,
         last_offset: i64,
         leader_epoch: i32,
         acks: i16,
-        /// The transactional id, if it belongs to a transaction.
+        /// The transactional id, if the batch belongs to a transaction.
         transaction: Option<Rc<str>>,
     },
-    /// A client outside of the simulation got an error. Without one, it closed the connection before there was an answer.
+    /// A request of an external client failed. `error` is `None` if the client closed the connection before the response arrived.
     RequestFailed { request: Api, partition: Option<TopicPartition>, error: Option<ErrorCode> },
     /// The producer gave up on a record.
     RecordFailed { record: RecordId, partition: Option<TopicPartition>, error: Exception, sent_at: Micros },
-    /// A batch is sent again.
+    /// The producer retries a batch.
     BatchRetried { partition: TopicPartition, records: i32, error: ErrorCode },
     /// An idempotent producer got its id.
     ProducerIdAssigned { producer_id: i64, epoch: i16 },
     /// A producer began a transaction.
     TransactionBegun { id: Rc<str> },
-    /// A producer's transaction failed: it has to be aborted or, if `fatal`, the producer can do nothing more.
+    /// A producer's transaction failed and must be aborted. If `fatal`, the producer can no longer be used.
     TransactionFailed { id: Rc<str>, error: Exception, fatal: bool },
     // ---- consumers
-    /// Records were received.
+    /// A consumer received records.
     RecordsRead { partition: TopicPartition, first_offset: i64, last_offset: i64, records: i32 },
-    /// A consumer passed over offsets that hold no records for it: transaction markers, and what was aborted or compacted.
+    /// A consumer skipped offsets that hold no records for it: transaction markers, and aborted or compacted records.
     OffsetsSkipped { partition: TopicPartition, from: i64, to: i64 },
     /// A consumer's position was set by `auto.offset.reset`, or after it detected a truncation.
     PositionReset { partition: TopicPartition, offset: i64 },
@@ -126,13 +126,13 @@ pub enum Fact {
     MemberJoined { group: Rc<str>, member: Rc<str> },
     /// A member left, or its session expired.
     MemberLeft { group: Rc<str>, member: Rc<str>, expired: bool },
-    /// A static member is away for a while.
+    /// A static member left temporarily.
     MemberAway { group: Rc<str>, member: Rc<str> },
     /// A member did not finish its part of a rebalance in time.
     RebalanceOverdue { group: Rc<str>, member: Rc<str> },
-    /// A coordinator assigned a group's partitions anew.
+    /// A coordinator computed a new target assignment for a group.
     TargetAssigned { group: Rc<str>, epoch: i32, assignor: Rc<str> },
-    /// A group went over to another protocol: `classic` or `consumer`.
+    /// A group switched protocol, to `classic` or `consumer`.
     ProtocolChanged { group: Rc<str>, protocol: Cow<'static, str> },
     /// A group prepares a rebalance.
     RebalanceStarted { group: Rc<str>, generation: i32 },
@@ -143,13 +143,13 @@ pub enum Fact {
     /// Offsets were committed.
     OffsetsCommitted { group: Rc<str>, offsets: Vec<(TopicPartition, i64)> },
     // ---- transaction coordinators
-    /// Partitions were added to a transaction, or to a new one.
+    /// Partitions were added to a transaction. `began` is true if this started the transaction.
     TransactionExtended { id: Rc<str>, partitions: Vec<TopicPartition>, began: bool },
-    /// The outcome of a transaction is certain.
+    /// The coordinator decided to commit or abort a transaction.
     TransactionDecided { id: Rc<str>, commit: bool, by: TransactionEnd },
-    /// Every partition of a transaction has its marker.
+    /// The markers of a transaction were written to all its partitions.
     TransactionCompleted { id: Rc<str>, commit: bool },
-    /// A leader handed out records to a member of a share group, or took them back. `member` is the one that had or got them.
+    /// Records of a share group changed state at the partition leader. `member` is the member that acquired or held them.
     RecordsShared {
         group: Rc<str>,
         partition: TopicPartition,
@@ -159,7 +159,7 @@ pub enum Fact {
         change: ShareChange,
     },
     // ---- replicas
-    /// A leader appended a batch. One from outside of the simulation has a `client` and no `records`.
+    /// A leader appended a batch. For a batch from an external client, `client` is set and `records` is empty.
     Appended {
         partition: TopicPartition,
         base_offset: i64,
@@ -170,14 +170,14 @@ pub enum Fact {
     },
     /// A leader appended the marker that ends a transaction.
     MarkerAppended { partition: TopicPartition, offset: i64, leader_epoch: i32, commit: bool },
-    /// A leader recognised a duplicate batch and returned its former offsets.
+    /// A leader detected a duplicate batch and returned the offsets of the original.
     DuplicateFound { partition: TopicPartition, base_offset: i64 },
     /// A leader refused a batch.
     ProduceRefused { partition: TopicPartition, error: ErrorCode },
     /// A follower copied batches.
     Replicated { partition: TopicPartition, base_offset: i64, last_offset: i64 },
-    /// A follower got records for a fetch that was out of date, and left them (`AbstractFetcherThread.processFetchRequest`). `leads` if it is the
-    /// leader by now.
+    /// A follower discarded the records of a stale fetch response (`AbstractFetcherThread.processFetchRequest`). `leads` is true if the
+    /// replica has become the leader in the meantime.
     FetchIgnored { partition: TopicPartition, base_offset: i64, last_offset: i64, from: i32, leads: bool },
     /// A leader advanced its high watermark.
     HighWatermarkAdvanced { partition: TopicPartition, from: i64, to: i64 },
@@ -189,16 +189,16 @@ pub enum Fact {
     BecameFollower { partition: TopicPartition, leader: i32, leader_epoch: i32 },
     /// Old records were removed from the start of a log.
     RecordsRemoved { partition: TopicPartition, from: i64, to: i64, by: RemovedBy },
-    /// Compaction removed records whose key has a later one.
+    /// Compaction removed records that a later record with the same key superseded.
     LogCompacted { partition: TopicPartition, records: i32 },
     /// A replica truncated its log.
     Truncated { partition: TopicPartition, from: i64, to: i64 },
     /// A follower stopped fetching a partition until the leader changes or the broker restarts.
     ReplicaFailed { partition: TopicPartition },
-    /// A leader proposed another ISR to the controller.
+    /// A leader proposed a new ISR to the controller.
     IsrProposed { partition: TopicPartition, from: Vec<i32>, to: Vec<i32> },
     // ---- brokers
-    /// A broker began to serve.
+    /// A broker began to serve requests.
     BrokerRunning { broker: i32 },
     /// A broker found no controller to register with, and gave up.
     RegistrationTimedOut { broker: i32 },
@@ -216,7 +216,7 @@ pub enum Fact {
     BrokerRegistered { broker: i32, epoch: i64 },
     /// The controller refused a registration.
     RegistrationRefused { broker: i32, error: ErrorCode },
-    /// A broker was fenced. `silent` is how long it had sent no heartbeat, if its session expired.
+    /// A broker was fenced. If its session expired, `silent` is the time since its last heartbeat.
     BrokerFenced { broker: i32, silent: Option<Micros> },
     /// A broker reported failed log directories to the controller.
     DirectoriesOffline { broker: i32, directories: i32 },
@@ -224,9 +224,9 @@ pub enum Fact {
     BrokerUnfenced { broker: i32 },
     /// A broker began its controlled shutdown.
     ShutdownStarted { broker: i32 },
-    /// A broker's ZooKeeper session ended, and with it the broker's ephemeral nodes; `silent` as in `BrokerFenced`.
+    /// A broker's ZooKeeper session ended, which deleted its ephemeral nodes. If the session expired, `silent` is the session timeout.
     SessionEnded { broker: i32, silent: Option<Micros> },
-    /// A broker couldn't register because the node of its former session still exists.
+    /// A broker couldn't register because the ephemeral node of its previous session still exists.
     BrokerNodeExists { broker: i32 },
     /// A broker became the controller of a ZooKeeper cluster.
     ControllerElected { broker: i32, epoch: i32 },
@@ -234,7 +234,7 @@ pub enum Fact {
     ControllerResigned { broker: i32, epoch: i32 },
     /// An administrator unregistered a broker.
     BrokerUnregistered { broker: i32 },
-    /// A partition got another leader, or none (-1), or a new leader epoch.
+    /// A partition's leader or leader epoch changed. `to` is -1 if there is no leader.
     LeaderElected { partition: TopicPartition, from: i32, to: i32, leader_epoch: i32, unclean: bool },
     /// The ISR of a partition changed.
     IsrChanged { partition: TopicPartition, from: Vec<i32>, to: Vec<i32> },
@@ -244,11 +244,11 @@ pub enum Fact {
     TopicDeleted { topic: Topic },
     /// A topic got more partitions.
     PartitionsAdded { topic: Topic, from: i32, to: i32 },
-    /// A configuration changed, or got its default back.
+    /// A configuration value changed. `value` is `None` if it was reset to its default.
     ConfigChanged { resource: Rc<str>, name: Rc<str>, value: Option<Rc<str>> },
     /// Kafka accepts this configuration, but the simulation doesn't act on it.
     ConfigNotSimulated { name: Rc<str>, value: Rc<str> },
-    /// An administrator's request was refused; `config` is the configuration that was wrong, if one was.
+    /// An admin request was rejected. `config` is set if an invalid configuration was the reason.
     AdminRefused { request: Api, error: ErrorCode, config: Option<Rc<ConfigError>> },
     // ---- hosts and links
     /// A process started.
@@ -257,19 +257,19 @@ pub enum Fact {
     Killed,
     /// A process ended by itself.
     Stopped,
-    /// A program outside had no open connection, and has one now.
+    /// An external client that had no open connection opened one.
     Connected,
-    /// A program outside has closed its last connection. It may still run.
+    /// An external client closed its last connection. Its process may still be running.
     Disconnected,
     /// A host lost power: its process died, and the contents of its page cache are gone.
     PowerLost,
-    /// An empty disk replaced a host's disk.
+    /// A host's disk was replaced with an empty one.
     DiskLost,
     /// A replica lost the end of its log.
     DataLost { partition: TopicPartition, from: i64, to: i64 },
     /// A log directory failed.
     DirectoryFailed { broker: i32, directory: Rc<str> },
-    /// Each write to a disk now takes this long.
+    /// A disk's write latency changed.
     DiskSlowed { latency: Micros },
     /// A process was paused.
     Paused,
@@ -277,22 +277,22 @@ pub enum Fact {
     Resumed,
     /// Two nodes can't reach each other.
     LinkCut { from: NodeId, to: NodeId, both_ways: bool },
-    /// Packets between two nodes now take this long.
+    /// The latency between two nodes changed.
     LinkSlowed { from: NodeId, to: NodeId, latency: Micros },
     /// Two nodes can reach each other again.
     LinkHealed { from: NodeId, to: NodeId },
     /// A connection broke.
     ConnectionLost { to: NodeId, why: Broken },
-    /// Somebody asked for this to happen to a client's request.
+    /// A fault was injected into a client's request.
     FaultInjected { api: Api, client: NodeId, fault: Fault },
 }
 
-/// What a fact is about.
+/// The entity that a fact is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject<'a> {
     /// Records of a partition, by their offsets.
     Records(&'a TopicPartition, Range<i64>),
-    /// A partition as a whole, or a record of it that has no offset yet.
+    /// A whole partition, or a record in it that has no offset yet.
     Partition(&'a TopicPartition),
     Topic(&'a Topic),
     Group(&'a Rc<str>),
@@ -301,28 +301,28 @@ pub enum Subject<'a> {
     Node(NodeId),
 }
 
-/// How much a fact matters to somebody who follows a run.
+/// The category of a fact, which indicates how important it is to a user watching a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Something broke, or was broken on purpose.
+    /// A failure, including an injected one.
     Fault,
-    /// A controller is elected, or decides who leads, who is in sync or who is in the cluster.
+    /// A controller election, or a controller's decision about leaders, ISRs or cluster membership.
     Decision,
     /// Anything else that changes the cluster, its clients or its groups.
     Cluster,
     /// Something happened to records.
     Records,
-    /// It follows from other facts, or is everyday life of an internal topic.
+    /// A consequence of other facts, or routine activity on an internal topic.
     Detail,
 }
 
 impl Fact {
-    /// What it is about; `None` if that is the node that states it.
+    /// The entity that the fact is about, or `None` if that is the node that reported it.
     pub fn subject(&self) -> Option<Subject<'_>> {
         self.about().0
     }
 
-    /// How much it matters.
+    /// The fact's category. Routine facts about internal topics count as details.
     pub fn kind(&self) -> Kind {
         let is_everyday = matches!(
             self,
@@ -336,7 +336,7 @@ impl Fact {
         if is_everyday && self.is_internal() { Kind::Detail } else { self.about().1 }
     }
 
-    /// The partition that it is about.
+    /// The partition that the fact is about, if any.
     pub fn partition(&self) -> Option<&TopicPartition> {
         match self.subject()? {
             Subject::Records(partition, _) | Subject::Partition(partition) => Some(partition),
@@ -344,17 +344,17 @@ impl Fact {
         }
     }
 
-    /// Whether it is about the record at an offset.
+    /// Whether the fact is about the record at `offset` in partition `of`.
     pub fn is_about_record(&self, of: &TopicPartition, offset: i64) -> bool {
         matches!(self.subject(), Some(Subject::Records(partition, offsets)) if partition == of && offsets.contains(&offset))
     }
 
-    /// Whether it is about a partition of an internal topic.
+    /// Whether the fact is about a partition of an internal topic.
     pub fn is_internal(&self) -> bool {
         self.partition().is_some_and(|partition| is_internal(&partition.topic))
     }
 
-    /// Its subject and its kind. This is the only list of them, and without a wildcard: the compiler asks for every new fact.
+    /// Classifies the fact. The match has no wildcard arm, so the compiler requires an entry for every new fact.
     fn about(&self) -> (Option<Subject<'_>>, Kind) {
         let node = |id: i32| Some(Subject::Node(NodeId(id)));
         match self {
@@ -376,7 +376,7 @@ impl Fact {
                 (Some(Subject::Records(partition, *from..*to)), Kind::Detail)
             }
             Fact::RecordsRemoved { partition, from, to, .. } => (Some(Subject::Records(partition, *from..*to)), Kind::Cluster),
-            // The log loses its end.
+            // The log shrinks, so `to` is less than `from`.
             Fact::Truncated { partition, from, to } | Fact::DataLost { partition, from, to } => {
                 (Some(Subject::Records(partition, *to..*from)), Kind::Cluster)
             }

@@ -1,4 +1,4 @@
-//! What can be made to happen to a request: its server refuses it, or it or its response comes late or never.
+//! Faults that can be injected into a request: an error response, or a delayed or lost request or response.
 
 use super::errors::ErrorCode;
 use super::metadata::ConfigResource;
@@ -8,25 +8,27 @@ use super::record::TopicPartition;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 
-/// One of the two messages of a call.
+/// Selects the request or the response of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Part {
     Request,
     Response,
 }
 
+/// A fault to inject into a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Fault {
-    /// The server answers with this error, and does nothing else.
+    /// The server responds with this error without processing the request.
     Error(ErrorCode),
-    /// The message comes so much later.
+    /// The message is delayed by this duration.
     Delay(Part, Micros),
-    /// The connection breaks in its place. A client that gets no response doesn't know whether the request took effect.
+    /// The connection breaks instead of delivering the message. A client that gets no response doesn't know whether the request took
+    /// effect.
     Lose(Part),
 }
 
-/// The errors with which a server can refuse a request of this API, as Kafka's response classes list them. Those that come after the work
-/// is done, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND, are not among them.
+/// The errors with which a server can reject a request of this API, as listed in Kafka's response classes. Errors that occur after the
+/// request has taken effect, such as NOT_ENOUGH_REPLICAS_AFTER_APPEND, are excluded.
 pub fn errors_of(api: Api) -> Vec<ErrorCode> {
     use ErrorCode as E;
     let coordinator = [E::CoordinatorLoadInProgress, E::CoordinatorNotAvailable, E::NotCoordinator];
@@ -155,13 +157,14 @@ pub fn errors_of(api: Api) -> Vec<ErrorCode> {
     errors
 }
 
-/// Whether this is the name of the partition or of its topic.
+/// Whether `name` is the name of the partition (`topic-0`) or of its topic.
 pub fn is_called(partition: &TopicPartition, name: &str) -> bool {
     let number = name.strip_prefix(&*partition.topic);
     number.is_some_and(|rest| rest.is_empty() || rest.strip_prefix('-').is_some_and(|number| number.parse() == Ok(partition.partition)))
 }
 
-/// Whether a request is about this topic, partition, group or transactional id. Later fetches of a session don't name what they are about.
+/// Whether a request names this topic, partition, group or transactional id. Incremental fetches omit unchanged partitions, so they don't
+/// match those.
 pub fn is_about(request: &Request, name: &str) -> bool {
     let is_called = |partition: &TopicPartition| is_called(partition, name);
     match request {

@@ -1,4 +1,4 @@
-//! Fetch sessions: a client names a partition again only when its fetch has changed, and a leader answers only where there is news (KIP-227).
+//! Incremental fetch sessions (KIP-227): requests and responses include only the partitions that have changed.
 
 use super::errors::ErrorCode;
 use super::protocol::{FetchPartition, FetchRequest, FetchedPartition};
@@ -6,7 +6,7 @@ use super::record::TopicPartition;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 
-/// The client's side (`FetchSessionHandler`): what the broker knows of its fetch.
+/// The client side of a fetch session (`FetchSessionHandler`). Tracks the partitions that the broker has cached.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct FetchSessionHandler {
     /// The epoch of the next request; 0 begins a session.
@@ -15,7 +15,7 @@ pub struct FetchSessionHandler {
 }
 
 impl FetchSessionHandler {
-    /// Fills in what has changed since the last request. `wanted` are all partitions to fetch, in order.
+    /// Fills `request` with the changes since the last request. `wanted` lists all partitions to fetch, sorted.
     pub fn fill(&mut self, request: &mut FetchRequest, wanted: impl Iterator<Item = FetchPartition>) {
         let mut at = 0;
         for partition in wanted {
@@ -42,7 +42,7 @@ impl FetchSessionHandler {
         self.epoch += 1;
     }
 
-    /// All partitions of the last request.
+    /// All partitions in the session as of the last request.
     pub fn partitions(&self) -> &[FetchPartition] {
         &self.partitions
     }
@@ -52,13 +52,13 @@ impl FetchSessionHandler {
         self.partitions.get(at)
     }
 
-    /// The request failed, so the next one begins a new session.
+    /// Resets the session after a failed request, so that the next request begins a new session.
     pub fn end(&mut self) {
         *self = FetchSessionHandler::default();
     }
 }
 
-/// The broker's side (`FetchSession`).
+/// The broker side of a fetch session (`FetchSession`).
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct FetchSession {
     /// The epoch that the next request must have; 0 if there is no session yet.
@@ -66,7 +66,7 @@ pub struct FetchSession {
     partitions: Vec<CachedPartition>,
 }
 
-/// A partition that the client fetches, and what it was told last.
+/// A partition in a fetch session, with the offsets last sent to the client.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct CachedPartition {
     pub asked: FetchPartition,
@@ -75,19 +75,22 @@ pub struct CachedPartition {
 }
 
 impl CachedPartition {
-    /// It has been told nothing yet.
+    /// Creates an entry for which no offsets have been sent yet.
     fn new(asked: FetchPartition) -> CachedPartition {
         CachedPartition { asked, high_watermark: -1, log_start_offset: -1 }
     }
 
-    /// Whether the client knows these offsets.
+    /// Whether these are the offsets last sent to the client.
     pub fn knows(&self, high_watermark: i64, log_start_offset: i64) -> bool {
         (self.high_watermark, self.log_start_offset) == (high_watermark, log_start_offset)
     }
 }
 
 impl FetchSession {
-    /// Begins the session or goes on with it.
+    /// Applies a request to the session. Session epoch 0 starts a new session.
+    ///
+    /// # Errors
+    /// FETCH_SESSION_ID_NOT_FOUND if there is no session to continue, INVALID_FETCH_SESSION_EPOCH if the epoch is not the expected one.
     pub fn update(&mut self, request: &FetchRequest) -> Result<(), ErrorCode> {
         if request.session_epoch == 0 {
             *self = FetchSession::default();
@@ -119,7 +122,8 @@ impl FetchSession {
         self.partitions.get(at)
     }
 
-    /// Takes note of what a response says, which is in the order of the partitions. After an error, everything is told again.
+    /// Records the offsets sent in a response, which must be sorted by partition. A partition with an error is sent again in the next
+    /// response.
     pub fn note_answer(&mut self, answer: &[FetchedPartition]) {
         let mut partitions = self.partitions.iter_mut();
         for told in answer {

@@ -1,4 +1,4 @@
-//! The parts of Java that show in Kafka's answers: `hashCode`, the iteration order of a `HashMap`, integer folding, string order.
+//! Java behaviour that affects Kafka's results: `hashCode`, `HashMap` iteration order, making integers non-negative, and string order.
 
 use crate::sim::rng::Rng;
 use std::cmp::Ordering;
@@ -54,7 +54,7 @@ pub fn order_in_table<T>(entries: impl IntoIterator<Item = (i32, T)>, table_size
     placed.into_iter().map(|(_, entry)| entry).collect()
 }
 
-/// The iteration order of a `HashMap` created for `initial_capacity` entries after these were inserted, given as hash and value.
+/// The iteration order of a `HashMap` with `initial_capacity` after inserting `entries`, which are (hash, value) pairs.
 pub fn hash_map_order<T>(entries: impl IntoIterator<Item = (i32, T)>, initial_capacity: usize) -> Vec<T> {
     let entries: Vec<(i32, T)> = entries.into_iter().collect();
     let size = table_size(initial_capacity, entries.len());

@@ -1,6 +1,6 @@
-//! Kafka's rules as pure state machines: time, random numbers and messages come in as arguments, effects and facts go out.
+//! Kafka's rules as pure state machines: they take the time, random numbers and messages as arguments, and produce effects and facts.
 //!
-//! Read `record`, `metadata` and `protocol` first; the rest builds on them. No modules depend on each other in a circle.
+//! Read `record`, `metadata` and `protocol` first; the other modules build on them. There are no cyclic dependencies between modules.
 #![forbid(unsafe_code)]
 
 pub mod broker;

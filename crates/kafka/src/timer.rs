@@ -1,19 +1,19 @@
-//! What a node can ask to be woken for. Nothing is ever cancelled: a node ignores its stale timers.
+//! The timers that nodes can set. Timers are never cancelled: a node ignores stale ones.
 
 use crate::sim::Micros;
 use crate::sim::network::Ticket;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// When a timer that a node sets again and again will fire.
+/// Tracks when a repeatedly set timer will fire, so that a node doesn't set it redundantly.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Alarm {
-    /// The latest first.
+    /// The pending firing times, latest first.
     set_for: VecDeque<Micros>,
 }
 
 impl Alarm {
-    /// Whether the node has to set the timer for `at`, because it won't fire by then anyway.
+    /// Requests a wake-up by `at`. Returns true if the caller must set the timer, because no pending one fires by then.
     pub fn set(&mut self, at: Micros) -> bool {
         let needed = self.set_for.back().is_none_or(|next| at < *next);
         if needed {
@@ -22,37 +22,31 @@ impl Alarm {
         needed
     }
 
-    /// The timer has fired.
+    /// Removes the firing times up to `now`. Call this when the timer fires.
     pub fn fired(&mut self, now: Micros) {
         self.set_for.retain(|at| *at > now);
     }
 }
 
-/// A timer of some node.
+/// A timer, tagged with the type of node that set it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Timer {
-    /// A broker's.
     Broker(BrokerTimer),
-    /// A controller's.
     Controller(ControllerTimer),
-    /// ZooKeeper's.
     ZooKeeper(ZooKeeperTimer),
-    /// A producer's.
     Producer(ProducerTimer),
-    /// A consumer's.
     Consumer(ConsumerTimer),
-    /// The admin client's.
     Admin(AdminTimer),
 }
 
 /// A broker's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum BrokerTimer {
-    /// Register or send the next heartbeat; the number tells a stale timer from the current one.
+    /// Register or send the next heartbeat. The number distinguishes the current timer from stale ones.
     Lifecycle(u32),
     /// The controller should have registered the broker by now.
     RegistrationDeadline,
-    /// The broker has waited long enough for the controller's leave to stop.
+    /// The controller has not allowed the shutdown in time.
     ShutdownDeadline,
     /// Fetch metadata again.
     Metadata,
@@ -60,13 +54,13 @@ pub enum BrokerTimer {
     Fetcher(i32),
     /// A delayed fetch or produce may have expired.
     RequestsDue,
-    /// Look for followers that fell behind.
+    /// Check for lagging followers to remove from the ISR.
     IsrCheck,
     /// Write the high watermarks to disk.
     HighWatermarkCheckpoint,
     /// Propose ISR changes again.
     AlterPartition,
-    /// Retry the requests that wait for a controller to forward them to.
+    /// Retry the requests that are waiting to be forwarded to a controller.
     Forward,
     /// A slow disk may have finished a write.
     Write,
@@ -76,15 +70,13 @@ pub enum BrokerTimer {
     Retention,
     /// Compact the logs that need it.
     Cleaner,
-    /// The controller should know by now that a log directory failed.
+    /// The deadline for reporting a failed log directory to the controller.
     DirectoryFailure,
-    /// Tell the controller again which directories hold the replicas.
+    /// Send pending replica-to-directory assignments to the controller.
     AssignDirectories,
-    /// The group coordinator's.
     Group(GroupTimer),
-    /// Those around transactions.
     Transaction(TransactionTimer),
-    /// Something that concerns share groups is due.
+    /// A share group deadline is due: a member session, a record lock, a delayed fetch or a retry.
     Share,
     /// The timers of ZooKeeper mode.
     Zk(ZkTimer),
@@ -93,41 +85,41 @@ pub enum BrokerTimer {
 /// A group coordinator's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupTimer {
-    /// The session of a member, or of an id that was handed out but never used, may have expired.
+    /// The session of a member, or of a member id that was assigned but never used, may have expired.
     Session { group: u32, member: u32 },
     /// The join phase ends, or the initial delay is over.
     Join { group: u32, stamp: u32 },
     /// Every member of the generation should have synced by now.
     Sync { group: u32, generation: i32 },
-    /// A member of the consumer protocol should have given up its partitions by now.
+    /// A member using the consumer protocol should have revoked its partitions by now.
     Rebalance { group: u32, member: u32 },
     /// Look for expired offsets.
     OffsetRetention,
 }
 
-/// A broker's timers around transactions.
+/// A broker's transaction timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionTimer {
-    /// Look for transactions that have taken too long.
+    /// Abort transactions that have timed out.
     AbortTimedOut,
-    /// Send markers again that weren't written.
+    /// Retry the markers that weren't written.
     Markers,
-    /// Ask coordinators again that were busy with the end of the last transaction.
+    /// Retry the verifications that failed because the previous transaction was still ending.
     Verify,
 }
 
 /// The timers of a broker's ZooKeeper client and of the controller inside the broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkTimer {
-    /// Connect to ZooKeeper; the number tells a stale timer from the current one.
+    /// Connect to ZooKeeper. The number distinguishes the current timer from stale ones.
     Connect(u32),
-    /// Repeat the write whose answer was lost.
+    /// Retry the write whose response was lost.
     Write,
     /// Check for leaders that are not the preferred ones; set by the controller of this epoch.
     Balance(i32),
-    /// Send to this broker again.
+    /// Retry the controller's request to this broker.
     Send(i32),
-    /// Ask for the controlled shutdown again.
+    /// Retry the ControlledShutdown request.
     Shutdown,
     /// The process ends.
     End,
@@ -138,19 +130,19 @@ pub enum ZkTimer {
 pub enum ControllerTimer {
     /// Fence a broker whose session expired.
     FenceStaleBroker(u32),
-    /// Elect preferred leaders; set in this epoch of the quorum.
+    /// Elect preferred leaders. Holds the quorum epoch in which the timer was set.
     ElectPreferred(i32),
-    /// Elect unclean leaders where that is allowed; set in this epoch of the quorum.
+    /// Elect unclean leaders where that is allowed. Holds the quorum epoch in which the timer was set.
     ElectUnclean(i32),
     /// A delayed fetch of the metadata log has expired.
     FetchDue(Ticket),
-    /// The election or fetch timeout of this voter may have expired; with the instant it was set for.
+    /// This voter's election or fetch timeout may have expired. Holds the time that the timer was set for.
     Quorum(Micros),
     /// Send BeginQuorumEpoch again to the voters that do not fetch yet.
     BeginQuorumEpoch(i32),
     /// Fetch again from the leader of this epoch.
     Fetch(i32),
-    /// A leader that is shutting down has waited long enough.
+    /// The shutdown timeout of a quorum leader has expired.
     Exit,
 }
 
@@ -159,29 +151,29 @@ pub enum ControllerTimer {
 pub enum ZooKeeperTimer {
     /// Sessions may have expired.
     Expire,
-    /// A ping has waited long enough for its answer.
+    /// The maximum wait of a pending ping has expired.
     PingDue(Ticket),
 }
 
 /// A producer's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ProducerTimer {
-    /// The sender has something to do.
+    /// Run the producer's sender loop.
     Poll,
 }
 
 /// A consumer's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConsumerTimer {
-    /// There is something to do.
+    /// Run the consumer's poll loop.
     Poll,
 }
 
 /// The admin client's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AdminTimer {
-    /// Send the request of this number again.
+    /// Retry the request with this number.
     Retry(u64),
-    /// The request of this number has expired.
+    /// The request with this number has timed out.
     Deadline(u64),
 }

@@ -1,4 +1,4 @@
-//! ZooKeeper: sessions, ephemeral nodes, watches, and the nodes that outlive them.
+//! The ZooKeeper server: sessions, watches, and ephemeral and persistent nodes.
 
 use crate::effect::{Effects, Incoming};
 use crate::fact::Fact;
@@ -7,16 +7,16 @@ use crate::metadata::znodes::{ZkWrite, registration};
 use crate::protocol::zk::{Seen, ZkRequest, ZkResponse};
 use crate::protocol::{Request, Response};
 use crate::record::Topic;
-use crate::timer::{Timer, ZooKeeperTimer};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::timer::{Timer, ZooKeeperTimer};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// ZooKeeper's node.
+/// The node id of the ZooKeeper server.
 pub const ZOOKEEPER: NodeId = NodeId(-2);
 
-/// `tickTime`: sessions expire at multiples of it (ZooKeeper's ExpiryQueue).
+/// ZooKeeper's `tickTime`. Sessions expire at multiples of this interval (ZooKeeper's `ExpiryQueue`).
 const TICK: Micros = 500 * MILLISECOND;
 
 /// A client's session, which survives lost connections and a restart of ZooKeeper.
@@ -25,10 +25,11 @@ pub struct Session {
     pub id: u64,
     pub client: NodeId,
     pub timeout: Micros,
-    /// When it expires unless the client sends something.
+    /// When the session expires unless the client sends a request first.
     pub expires_at: Micros,
 }
 
+/// A ping whose response is held back until a watch fires or its maximum wait expires.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct Waiting {
     ticket: Ticket,
@@ -36,7 +37,7 @@ struct Waiting {
     seen: Seen,
 }
 
-/// One server that stands for the whole ensemble.
+/// A single server that models the whole ZooKeeper ensemble.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct ZooKeeper {
     pub running: bool,
@@ -46,7 +47,7 @@ pub struct ZooKeeper {
     pub controller: Option<(i32, u64)>,
     /// `/controller_epoch`.
     pub controller_epoch: i32,
-    /// The oldest comes first.
+    /// The live sessions, oldest first.
     pub sessions: Vec<Session>,
     deletions: Vec<Topic>,
     log_dirs: Vec<i32>,
@@ -59,7 +60,7 @@ pub struct ZooKeeper {
 }
 
 impl ZooKeeper {
-    /// Starts the process, and with it every session anew (ZooKeeper's SessionTrackerImpl).
+    /// Starts the process and restarts the timeout of every session (ZooKeeper's `SessionTrackerImpl`).
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
         self.running = true;
         out.fact(Fact::Started);
@@ -69,7 +70,7 @@ impl ZooKeeper {
         self.arm(out);
     }
 
-    /// The process died; nodes and sessions are on its disk.
+    /// Kills the process. Nodes and sessions are stored on disk, so they survive.
     pub fn crash(&mut self) {
         self.running = false;
         self.waiting.clear();
@@ -197,7 +198,7 @@ impl ZooKeeper {
         }
         for waiting in std::mem::take(&mut self.waiting) {
             if waiting.session == session {
-                // It learns that its session ended when it connects again.
+                // The client learns that its session ended when it reconnects.
                 out.hang_up(waiting.ticket, true);
             } else {
                 self.waiting.push(waiting);

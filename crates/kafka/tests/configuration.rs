@@ -1,4 +1,4 @@
-//! Configurations are accepted, refused and defaulted as in Kafka.
+//! Tests that configurations have the same validation and defaults as in Kafka.
 
 use kafka_sim::config::nearest::{distance, nearest};
 use kafka_sim::config::{
@@ -13,7 +13,7 @@ fn configs(pairs: &[(&str, &str)]) -> Configs {
 }
 
 fn producer(pairs: &[(&str, &str)]) -> Result<EffectiveProducer, ConfigError> {
-    check_producer(&Config::new(Scope::Producer, &configs(pairs)).expect("valid one by one"))
+    check_producer(&Config::new(Scope::Producer, &configs(pairs)).expect("each setting is valid by itself"))
 }
 
 // Nodes read their configuration by name, so a wrong default would change their behaviour.
@@ -52,7 +52,7 @@ fn every_default_is_valid() {
     assert!(seen > 700, "{seen} configurations");
 }
 
-// Kafka 4.1.1's own classes accepted and refused exactly these.
+// Kafka 4.1.1's own classes accepted and rejected exactly these values.
 #[test]
 fn values_are_judged_as_kafka_judges_them() {
     use Scope::{Broker, Consumer, Producer, Topic};
@@ -106,7 +106,7 @@ fn values_are_judged_as_kafka_judges_them() {
     }
 }
 
-// An error helps to fix the line: it names what was expected, and a similar name.
+// An error message helps the user fix the line: it states the expected value or suggests a similar name.
 #[test]
 fn errors_say_what_was_expected() {
     let message = |scope, name, value| check(scope, name, value).expect_err("refused").to_string();
@@ -119,7 +119,8 @@ fn errors_say_what_was_expected() {
     );
 }
 
-// Idempotence is the default and is silently dropped unless it was asked for. Each case was tried on Kafka 4.1.1.
+// Idempotence is on by default. Conflicting settings silently disable it, unless it was enabled explicitly. Each case was tried on Kafka
+// 4.1.1.
 #[test]
 fn a_producers_configurations_are_reconciled() {
     let idempotent = |pairs: &[(&str, &str)]| producer(pairs).map(|producer| producer.idempotent).map_err(|error| error.name.to_string());
@@ -140,8 +141,9 @@ fn a_producers_configurations_are_reconciled() {
 // Some settings belong to only one of the two group protocols. Each case was tried on Kafka 4.1.1.
 #[test]
 fn a_consumers_configurations_agree() {
-    let refused =
-        |pairs: &[(&str, &str)]| check_consumer(&Config::new(Scope::Consumer, &configs(pairs)).expect("valid one by one")).is_err();
+    let refused = |pairs: &[(&str, &str)]| {
+        check_consumer(&Config::new(Scope::Consumer, &configs(pairs)).expect("each setting is valid by itself")).is_err()
+    };
     assert!(!refused(&[("group.id", "g")]));
     assert!(refused(&[("group.id", "g"), ("heartbeat.interval.ms", "45000")]));
     assert!(refused(&[("group.id", "g"), ("group.protocol", "consumer"), ("session.timeout.ms", "9000")]));
@@ -150,7 +152,7 @@ fn a_consumers_configurations_agree() {
     assert!(refused(&[("group.id", "g"), ("group.instance.id", "a b")]));
 }
 
-// Kafka wouldn't start with these, so the simulated cluster must not either.
+// Kafka does not start with these settings, so the simulated cluster must not start either.
 #[test]
 fn a_brokers_configurations_agree() {
     let refused = |name, value| check_broker(&Config::new(Scope::Broker, &configs(&[(name, value)])).expect("valid alone")).is_err();
@@ -173,7 +175,7 @@ fn a_topic_follows_its_broker() {
     assert_eq!(Config::of_topic(&set, &broker).long("retention.ms"), 5);
 }
 
-// A setting that is ignored must say so, or users would trust results that it should have changed.
+// Settings that the simulation ignores must be marked, or users would trust results that those settings should have changed.
 #[test]
 fn says_what_is_simulated() {
     assert!(lookup(Scope::Topic, "min.insync.replicas").is_some_and(|key| key.simulated));
@@ -185,7 +187,7 @@ fn says_what_is_simulated() {
     assert_eq!(config.not_simulated().collect::<Vec<_>>(), ["ssl.protocol"]);
 }
 
-// A far-fetched suggestion misleads more than none.
+// A suggestion that is very different from the input is worse than no suggestion.
 #[test]
 fn finds_what_was_meant() {
     let commands = ["produce", "producer", "partitions", "power-loss", "pause", "read"];

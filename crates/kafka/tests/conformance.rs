@@ -13,7 +13,7 @@ mod value;
 use serde_json::Value;
 use std::path::PathBuf;
 
-/// A recorded answer of Kafka beside our own.
+/// One test case: the result recorded from Kafka and the result of our implementation.
 pub(crate) struct Case {
     /// The array and index in the file, and the source that the file cites.
     pub(crate) location: String,
@@ -24,7 +24,7 @@ pub(crate) struct Case {
 /// Computes all cases of a file.
 type Subject = fn(&Value) -> Vec<Case>;
 
-/// The rules under test, by the file with their facts.
+/// Maps each file of recorded facts to the function that computes its cases.
 const SUBJECTS: &[(&str, Subject)] = &[
     ("admin_utils_replica_assignment.json", placement::admin_utils),
     ("assignor_cooperative_sticky.json", assignors::cooperative_sticky),
@@ -50,8 +50,8 @@ const SUBJECTS: &[(&str, Subject)] = &[
 
 #[test]
 fn the_rules_give_the_same_answers_as_kafka() {
-    let folder = std::env::var_os("CONFORMANCE_DIR")
-        .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/facts"), PathBuf::from);
+    let folder =
+        std::env::var_os("CONFORMANCE_DIR").map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/facts"), PathBuf::from);
     let entries = std::fs::read_dir(&folder).unwrap_or_else(|error| panic!("cannot read {}: {error}", folder.display()));
     let mut files: Vec<String> = entries
         .map(|entry| entry.expect("a readable entry").file_name().to_string_lossy().into_owned())

@@ -1,18 +1,19 @@
-//! The consumer, with the test playing the brokers.
+//! Tests the consumer in isolation, with the test acting as the brokers.
 
 use kafka_sim::clients::consumer::{Consumer, ConsumerConfig, MemberState, OffsetReset, Subscription};
 use kafka_sim::config::{Config, Scope};
 use kafka_sim::effect::{CallId, Channel, Effect, Effects, Reply};
 use kafka_sim::errors::{ErrorCode, Exception};
 use kafka_sim::protocol::group::{GroupRequest, GroupResponse, JoinGroup, JoinedMember};
-use kafka_sim::protocol::{ListedOffset, 
-    BrokerInfo, FetchRequest, FetchedPartition, MetadataResponse, OffsetQuery, PartitionMetadata, Request, Response, TopicMetadata,
+use kafka_sim::protocol::{
+    BrokerInfo, FetchRequest, FetchedPartition, ListedOffset, MetadataResponse, OffsetQuery, PartitionMetadata, Request, Response,
+    TopicMetadata,
 };
 use kafka_sim::record::coordinator::CommittedOffset;
 use kafka_sim::record::{BatchKind, Record, RecordBatch, Topic, TopicId, TopicPartition};
-use kafka_sim::timer::ConsumerTimer;
 use kafka_sim::sim::rng::Rng;
 use kafka_sim::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
+use kafka_sim::timer::ConsumerTimer;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -86,7 +87,7 @@ impl Play {
         Some(self.calls.remove(index))
     }
 
-    /// Answers all requests but Fetch like a healthy cluster, until only those are waiting.
+    /// Responds to requests as a healthy cluster would, until only Fetch requests are pending.
     fn settle(&mut self) {
         while let Some(call) = self.take(|request| !matches!(request, Request::Fetch(_))) {
             let response = self.answer(&call.3);
@@ -99,7 +100,12 @@ impl Play {
             Request::Metadata { topics, .. } => return self.metadata(topics),
             Request::ListOffsets { partitions, .. } => {
                 let offset = |query: &OffsetQuery| if *query == OffsetQuery::Earliest { 0 } else { 10 };
-                return Response::ListOffsets(partitions.iter().map(|(p, _, q)| ListedOffset { partition: p.clone(), error: ErrorCode::None, offset: offset(q), leader_epoch: 0 }).collect());
+                return Response::ListOffsets(
+                    partitions
+                        .iter()
+                        .map(|(p, _, q)| ListedOffset { partition: p.clone(), error: ErrorCode::None, offset: offset(q), leader_epoch: 0 })
+                        .collect(),
+                );
             }
             Request::OffsetForLeaderEpoch { partitions } => {
                 let answer = partitions.iter().map(|(p, _, epoch)| (p.clone(), ErrorCode::None, *epoch, 3));
@@ -137,7 +143,7 @@ impl Play {
             }
             GroupRequest::TxnOffsetCommit { .. } => panic!("producers commit in transactions"),
             GroupRequest::ConsumerGroupHeartbeat(_) => panic!("a member of the classic protocol"),
-            GroupRequest::OffsetDelete { .. } | GroupRequest::DeleteGroup { .. } => panic!("administrators delete"),
+            GroupRequest::OffsetDelete { .. } | GroupRequest::DeleteGroup { .. } => panic!("only admin clients send delete requests"),
             GroupRequest::OffsetFetch { partitions, .. } => {
                 let partitions = partitions.as_deref().expect("the partitions that it reads");
                 let committed = |p: &TopicPartition| {
@@ -173,7 +179,7 @@ impl Play {
         self.act(|consumer, now, out| consumer.on_timer(now, ConsumerTimer::Poll, out));
     }
 
-    /// Answers the waiting fetch with `count` records from its offset on, or with an error.
+    /// Responds to the pending fetch with `count` records starting at its fetch offset, or with an error.
     fn fetched(&mut self, count: i32, error: ErrorCode) {
         let call = self.take(|request| matches!(request, Request::Fetch(_))).expect("a fetch");
         let Request::Fetch(FetchRequest { partitions, .. }) = &*call.3 else { return };
@@ -212,7 +218,7 @@ impl Play {
         self.consumer.positions().map(|(p, position)| (p.partition, position.known())).collect()
     }
 
-    /// Starts a rebalance, as the coordinator would announce it with the next heartbeat.
+    /// Starts a rebalance by responding to the next heartbeat with `REBALANCE_IN_PROGRESS`, as the coordinator does.
     fn rebalance(&mut self) {
         self.pass(3 * SECOND);
         let heartbeat = self.take(|request| matches!(request, Request::Group(GroupRequest::Heartbeat { .. }))).expect("a heartbeat");
@@ -233,7 +239,7 @@ fn an_assigned_consumer_reads_from_the_reset_position_on() {
     assert_eq!(play.offsets_read(), []);
 }
 
-/// With `latest`, to the end.
+/// With `auto.offset.reset=latest`, an out-of-range position is reset to the end of the log.
 #[test]
 fn out_of_range_is_reset() {
     let mut play = Play::new(Subscription::Assigned(vec![partition(0)]), ConsumerConfig::default());
@@ -245,7 +251,7 @@ fn out_of_range_is_reset() {
     assert_eq!(play.positions(), [(0, Some(10))]);
 }
 
-/// With `none`, polling fails, and the application gets the error once.
+/// With `auto.offset.reset=none` and no committed offset, polling fails, and the application gets the error once.
 #[test]
 fn no_policy_is_an_error() {
     let mut play = Play::of_group_with(ConsumerConfig { auto_offset_reset: OffsetReset::None, ..ConsumerConfig::default() });
@@ -288,7 +294,7 @@ fn a_rebalance_commits_and_revokes_first() {
     assert_eq!(play.positions(), [(0, Some(14)), (1, Some(10))]);
 }
 
-/// It has lost its partitions, so it must not commit, and joins as a new member.
+/// After `UNKNOWN_MEMBER_ID` the consumer has lost its partitions, so it must not commit, and it rejoins as a new member.
 #[test]
 fn an_unknown_member_starts_over() {
     let mut play = Play::of_group();
@@ -336,7 +342,7 @@ fn a_grown_topic_is_assigned() {
     assert_eq!(play.positions().len(), 3);
 }
 
-/// The page may run overnight without anybody reading.
+/// The page may run overnight with no caller taking the consumed records, so their buffer must be bounded.
 #[test]
 fn unread_records_are_bounded() {
     let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
@@ -360,7 +366,7 @@ fn durations_are_parsed() {
     assert_eq!(reset("PT0.000001S"), OffsetReset::ByDuration(1));
 }
 
-/// The default also lists the range assignor, so the group rebalances eagerly.
+/// The default `partition.assignment.strategy` includes the range assignor, so the group rebalances eagerly.
 #[test]
 fn the_default_is_eager() {
     assert!(!ConsumerConfig::default().is_cooperative());

@@ -1,9 +1,9 @@
-//! Error codes are judged as by Kafka's own exceptions.
+//! Tests that error codes are classified like Kafka's own exceptions.
 
 use kafka_sim::errors::ErrorCode;
 
-// These families decide what a person sees after a failure. The numbers are those that Kafka 4.1.1's own Errors class gives for each
-// exception type.
+// These categories decide what the user sees after a failure. The expected codes come from the exception types in Kafka 4.1.1's `Errors`
+// class.
 #[test]
 fn families_are_those_of_kafkas_exceptions() {
     let invalid_metadata: Vec<i16> = ErrorCode::ALL.iter().filter(|e| e.is_invalid_metadata()).map(|e| e.code()).collect();
@@ -12,7 +12,7 @@ fn families_are_those_of_kafkas_exceptions() {
     assert_eq!(retriable, [2, 7, 14, 15, 16, 19, 20, 41, 51, 70, 71, 75, 78, 88, 89, 122, 123]);
 }
 
-// Answers print names and read them back.
+// Command output prints errors by name, and the names are parsed back.
 #[test]
 fn a_name_and_a_number_are_one_error() {
     for error in ErrorCode::ALL {

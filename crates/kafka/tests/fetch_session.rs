@@ -1,5 +1,5 @@
-//! A fetch request names only what has changed, so both sides must always mean the same partitions. Otherwise a follower would silently stop
-//! copying one of them.
+//! Tests that the client and the broker always agree on the partitions of a fetch session. An incremental fetch lists only the changes, so
+//! after a disagreement a follower would silently stop replicating a partition.
 
 use kafka_sim::errors::ErrorCode;
 use kafka_sim::fetch_session::{FetchSession, FetchSessionHandler};
@@ -55,7 +55,7 @@ fn the_broker_always_knows_what_its_client_fetches() {
     assert!(named < 5_000, "a third of all partitions don't change, but {named} were named");
 }
 
-/// A restarted broker has forgotten its sessions, and a client that doesn't know that must begin again.
+/// A restarted broker has lost its fetch sessions. It rejects incremental fetches until the client starts a new session.
 #[test]
 fn a_broker_without_the_session_refuses_to_go_on() {
     let mut rng = Rng::stream(2, "sessions");

@@ -1,4 +1,4 @@
-//! Drives a group coordinator as members do: requests go in, responses and facts come out.
+//! Tests a group coordinator in isolation: sends it requests as members do, and checks its responses and facts.
 
 use kafka_sim::errors::ErrorCode;
 use kafka_sim::fact::Fact;
@@ -11,15 +11,15 @@ use kafka_sim::protocol::group::{GroupRequest, GroupResponse, JoinGroup, Leaving
 use kafka_sim::protocol::subscription::{CONSUMER, Subscription, decode_assignment, encode_assignment};
 use kafka_sim::record::coordinator::{CommittedOffset, CoordinatorRecord, Opaque, ProducerIdAndEpoch};
 use kafka_sim::record::{Record, TopicId, TopicPartition};
-use kafka_sim::timer::GroupTimer;
 use kafka_sim::sim::network::Ticket;
 use kafka_sim::sim::queue::Queue;
 use kafka_sim::sim::rng::Rng;
 use kafka_sim::sim::{EPOCH, MILLISECOND, Micros, SECOND};
+use kafka_sim::timer::GroupTimer;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// A coordinator with its timers and a log, which acknowledges every write at once unless `hold` is set.
+/// A coordinator with its timers and a fake log. The log acknowledges every write immediately unless `hold` is set.
 struct Bench {
     now: Micros,
     coordinator: GroupCoordinator,
@@ -39,7 +39,7 @@ fn topic_partition(partition: i32) -> TopicPartition {
     TopicPartition::new(&"orders".into(), partition)
 }
 
-/// What the coordinator's broker knows: the topic that the members read.
+/// The metadata of the coordinator's broker, with the one topic that the members consume.
 fn image() -> MetadataImage {
     let mut image = MetadataImage::default();
     image.topics.insert("orders".into(), TopicImage { id: TopicId(1), partitions: vec![Rc::default(); 4] });
@@ -61,11 +61,11 @@ fn join(member: &str, instance: Option<&str>, client: &str, protocols: &[&str]) 
     })
 }
 
-/// The same request as an older client sends it.
+/// Sets the version of a JoinGroup request, to imitate an older client.
 fn in_version(version: i16, request: GroupRequest) -> GroupRequest {
     match request {
         GroupRequest::JoinGroup(join) => GroupRequest::JoinGroup(JoinGroup { version, ..join }),
-        other => panic!("{other:?} is no JoinGroup"),
+        other => panic!("{other:?} is not a JoinGroup"),
     }
 }
 
@@ -195,7 +195,7 @@ impl Bench {
         self.now = until;
     }
 
-    /// Sends a dynamic member's second JoinGroup, which waits; returns the member id and the ticket.
+    /// Joins a dynamic member in two steps. Returns its member id and the ticket of the second JoinGroup, which is still pending.
     fn enter(&mut self, client: &str) -> (Rc<str>, Ticket) {
         let GroupResponse::JoinGroup { error, member_id, .. } = self.ask(&join("", None, client, &["range"])) else { panic!() };
         assert_eq!(error, ErrorCode::MemberIdRequired);
@@ -203,7 +203,7 @@ impl Bench {
         (member_id, ticket)
     }
 
-    /// The response to a delayed JoinGroup: error, generation, leader, and how many members it lists.
+    /// Takes the response to a delayed JoinGroup: error, generation, leader, and the number of members listed.
     fn joined(&mut self, ticket: Ticket) -> (ErrorCode, i32, Rc<str>, usize) {
         match self.answers.remove(&ticket) {
             Some(GroupResponse::JoinGroup { error, generation, leader, members, .. }) => (error, generation, leader, members.len()),
@@ -234,7 +234,7 @@ impl Bench {
         self.coordinator.group(GROUP).map_or(GroupState::Dead, |group| group.state())
     }
 
-    /// Two dynamic members in a stable first generation. The first one leads and has orders-0, the second has orders-1.
+    /// Forms a stable first generation of two dynamic members. The first is the leader and has `orders-0`; the second has `orders-1`.
     fn two_members(&mut self) -> (Rc<str>, Rc<str>) {
         let (first, first_join) = self.enter("c1");
         let (second, second_join) = self.enter("c2");
@@ -251,7 +251,7 @@ impl Bench {
         (first, second)
     }
 
-    /// Sends a heartbeat of each member every 3 s.
+    /// Advances time by `span`, sending a heartbeat for each member every 3 s.
     fn beat(&mut self, members: &[&Rc<str>], generation: i32, span: Micros) {
         for _ in 0..span / (3 * SECOND) {
             self.run(3 * SECOND);
@@ -264,13 +264,13 @@ impl Bench {
 
 #[test]
 fn a_new_group_waits_longer_while_members_keep_joining() {
-    // This delay is the three seconds that surprise people when their first consumer starts.
+    // This is the three-second delay that surprises users when their first consumer starts.
     let mut bench = Bench::new();
     let (_, first) = bench.enter("c1");
     bench.run(3 * SECOND - 1);
     assert_eq!(bench.state(), GroupState::PreparingRebalance);
     bench.run(1);
-    assert_eq!(bench.joined(first).1, 1, "nobody else joined, so the delay ends after 3 s");
+    assert_eq!(bench.joined(first).1, 1, "no other member joined, so the delay ends after 3 s");
 
     let mut bench = Bench::new();
     let (_, first) = bench.enter("c1");
@@ -288,7 +288,7 @@ fn a_new_group_waits_longer_while_members_keep_joining() {
 
 #[test]
 fn two_members_reach_a_stable_group_with_a_partition_each() {
-    // This is the complete first generation, and what `describe group` prints of it.
+    // Covers the complete first generation, including the data that `describe group` prints.
     let mut bench = Bench::new();
     let (first, second) = bench.two_members();
     assert!(first.starts_with("c1-") && first.len() == 3 + 36, "clientId-UUID");
@@ -304,7 +304,7 @@ fn two_members_reach_a_stable_group_with_a_partition_each() {
 
 #[test]
 fn an_assignment_is_handed_out_once_it_is_written() {
-    // If it were handed out earlier, a new coordinator could assign the same partition to another member.
+    // If the assignment were sent before it is written, a new coordinator could assign the same partition to another member.
     let mut bench = Bench::new();
     bench.hold = true;
     let (first, second) = bench.two_members();
@@ -322,13 +322,13 @@ fn an_assignment_is_handed_out_once_it_is_written() {
     bench.two_members();
     let id = *bench.held.last().unwrap();
     bench.failed(id, ErrorCode::NotEnoughReplicas);
-    assert_eq!(bench.state(), GroupState::PreparingRebalance, "everyone has to rejoin");
+    assert_eq!(bench.state(), GroupState::PreparingRebalance, "all members have to rejoin");
     assert!(bench.answers.values().all(|answer| error_of(answer) == ErrorCode::CoordinatorNotAvailable));
 }
 
 #[test]
 fn a_third_member_makes_everyone_rejoin() {
-    // This is the heart of the rebalance protocol. Members learn of it through their heartbeats.
+    // This is the core of the rebalance protocol. Members learn of a rebalance from their heartbeat responses.
     let mut bench = Bench::new();
     let (first, second) = bench.two_members();
     let (third, third_join) = bench.enter("c3");
@@ -369,11 +369,11 @@ fn a_member_that_does_not_rejoin_is_removed_after_the_rebalance_timeout() {
 
 #[test]
 fn a_silent_member_is_removed_after_its_session_timeout_and_one_that_leaves_at_once() {
-    // A crash costs `session.timeout.ms`; a clean close costs nothing.
+    // After a crash the group waits for `session.timeout.ms`; after a clean close it does not wait.
     let mut bench = Bench::new();
     let (first, second) = bench.two_members();
     bench.beat(&[&first], 1, 42 * SECOND);
-    assert_eq!(bench.state(), GroupState::Stable, "the second member was last heard of at its SyncGroup");
+    assert_eq!(bench.state(), GroupState::Stable, "the second member's session started at its SyncGroup");
     bench.beat(&[&first], 1, 6 * SECOND);
     assert_eq!(bench.state(), GroupState::PreparingRebalance);
     assert!(bench.facts.contains(&Fact::MemberLeft { group: GROUP.into(), member: second, expired: true }));
@@ -391,7 +391,7 @@ fn a_silent_member_is_removed_after_its_session_timeout_and_one_that_leaves_at_o
 
 #[test]
 fn members_that_never_sync_are_removed_and_the_others_rebalance() {
-    // Without this deadline, a member that dies between its two requests would block its generation for ever.
+    // Without this deadline, a member that dies between JoinGroup and SyncGroup would block its generation forever.
     let mut bench = Bench::new();
     let (first, _) = bench.enter("c1");
     let (second, _) = bench.enter("c2");
@@ -404,7 +404,7 @@ fn members_that_never_sync_are_removed_and_the_others_rebalance() {
 
 #[test]
 fn an_unused_member_id_expires() {
-    // A pending member blocks a rebalance, so it may do that only for its session timeout.
+    // A pending member blocks a rebalance, so it must expire after its session timeout.
     let mut bench = Bench::new();
     let (first, second) = bench.two_members();
     let GroupResponse::JoinGroup { member_id: pending, .. } = bench.ask(&join("", None, "c3", &["range"])) else { panic!() };
@@ -468,7 +468,7 @@ fn a_static_member_that_restarts_gets_its_partitions_back_without_a_rebalance() 
 
 #[test]
 fn a_new_coordinator_continues_where_the_previous_one_stopped() {
-    // The group survives because all of it is in `__consumer_offsets`. Waiting requests have to look for the new coordinator.
+    // The group survives because its state is in `__consumer_offsets`. Pending requests fail with `NOT_COORDINATOR`.
     let mut bench = Bench::new();
     let (first, second) = bench.two_members();
     assert_eq!(error_of(&bench.ask(&commit(&first, 1, 42))), ErrorCode::None);
@@ -499,7 +499,7 @@ fn a_new_coordinator_continues_where_the_previous_one_stopped() {
 
 #[test]
 fn a_new_coordinator_tells_no_old_commit_again() {
-    // Why: whoever follows the facts would take them for new ones. After an hour of transactions there are thousands.
+    // Why: observers of the facts would mistake old commits for new ones. After an hour of transactions there are thousands.
     let mut bench = Bench::new();
     let producer = ProducerIdAndEpoch { id: 1, epoch: 0 };
     let committed = CommittedOffset { offset: 42, leader_epoch: 0, metadata: None, timestamp_ms: 0, expires_at_ms: None };
@@ -545,7 +545,7 @@ fn a_commit_without_a_generation_is_refused_while_the_group_has_members() {
 
 #[test]
 fn join_requests_that_are_refused() {
-    // Each of these errors points to a mistake in the configuration, and people look it up by name.
+    // Each of these errors points to a configuration mistake, and users search for the error by name.
     let mut bench = Bench::with(GroupConfig { max_size: 2, ..GroupConfig::default() });
     bench.two_members();
     assert_eq!(error_of(&bench.ask(&join("", None, "c3", &["range"]))), ErrorCode::GroupMaxSizeReached);
@@ -594,7 +594,7 @@ fn the_offsets_of_an_empty_group_expire_and_then_the_group() {
 
 #[test]
 fn a_static_rejoin_that_cannot_be_written_is_reverted() {
-    // The log may still know the previous process, so the new one must ask again as it did first.
+    // The log may still hold the previous member id, so the new process must retry with an empty member id.
     let mut bench = Bench::new();
     let ticket = bench.send(&join("", Some("i1"), "c1", &["range"]));
     bench.run(3 * SECOND);
@@ -613,7 +613,7 @@ fn a_static_rejoin_that_cannot_be_written_is_reverted() {
 
 #[test]
 fn a_group_is_empty_after_everyone_left_in_the_initial_delay() {
-    // A consumer that closes within its first three seconds must not leave a group that waits for nobody.
+    // A consumer that closes within its first three seconds must not leave the group stuck in a rebalance.
     let mut bench = Bench::new();
     let (first, parked) = bench.enter("c1");
     assert_eq!(error_of(&bench.ask(&leave(&[(&first, None)]))), ErrorCode::None);
@@ -627,7 +627,7 @@ fn a_group_is_empty_after_everyone_left_in_the_initial_delay() {
 
 #[test]
 fn late_timers_still_count() {
-    // After a broker process was paused, its timers come late. That must not make a session last for ever.
+    // After a broker process was paused, its timers fire late. Sessions must still expire.
     let mut bench = Bench::new();
     bench.two_members();
     bench.now += 100 * SECOND;
@@ -642,7 +642,7 @@ fn late_timers_still_count() {
 
 #[test]
 fn members_of_old_clients_join_with_one_request() {
-    // Why: before version 4 nobody knows MEMBER_ID_REQUIRED. segmentio/kafka-go sends version 2 and would never get in.
+    // Why: clients before JoinGroup version 4 don't handle MEMBER_ID_REQUIRED. segmentio/kafka-go sends version 2 and could never join.
     let mut bench = Bench::new();
     let ticket = bench.send(&in_version(3, join("", None, "c1", &["range"])));
     bench.run(3 * SECOND);
@@ -653,7 +653,7 @@ fn members_of_old_clients_join_with_one_request() {
 
 #[test]
 fn the_restarted_leader_of_an_old_client_does_not_learn_that_it_leads() {
-    // Why: before version 9 it can't be told to skip the assignment, and would assign for a group that is stable (KAFKA-13435).
+    // Why: JoinGroup before version 9 has no `skip_assignment`, so the leader would compute an assignment for a stable group (KAFKA-13435).
     let mut bench = Bench::new();
     let ticket = bench.send(&in_version(8, join("", Some("i1"), "c1", &["range"])));
     bench.run(3 * SECOND);
@@ -668,7 +668,7 @@ fn the_restarted_leader_of_an_old_client_does_not_learn_that_it_leads() {
 
 #[test]
 fn static_members_leave_by_their_instance_ids() {
-    // Why: administrators and franz-go remove them so (KIP-345). Otherwise the group waits until their sessions end.
+    // Why: admin clients and franz-go remove static members this way (KIP-345). Otherwise the group waits for their sessions to expire.
     let mut bench = Bench::new();
     for instance in ["i1", "i2"] {
         bench.send(&join("", Some(instance), "c", &["range"]));
@@ -685,7 +685,7 @@ fn static_members_leave_by_their_instance_ids() {
 
 #[test]
 fn what_members_tell_each_other_passes_through_unread() {
-    // Why: clients bring assignors of their own, and Kafka Connect uses the same protocol for something else altogether.
+    // Why: clients have custom assignors, and Kafka Connect uses the same protocol for a different purpose.
     let mut bench = Bench::new();
     let connect = |member: &str, said: &'static [u8]| match join(member, Some("i1"), "worker", &["sessioned"]) {
         GroupRequest::JoinGroup(join) => GroupRequest::JoinGroup(JoinGroup {
@@ -705,12 +705,12 @@ fn what_members_tell_each_other_passes_through_unread() {
     assert_eq!(bench.coordinator.describe(GROUP).unwrap().members[0].assignment, [], "only consumers' assignments can be shown");
     assert_eq!(error_of(&bench.ask(&join("", None, "c1", &["sessioned"]))), ErrorCode::InconsistentGroupProtocol);
     let delete = GroupRequest::OffsetDelete { group: GROUP.into(), partitions: vec![topic_partition(0)] };
-    assert_eq!(error_of(&bench.ask(&delete)), ErrorCode::NonEmptyGroup, "nobody knows what its members read");
+    assert_eq!(error_of(&bench.ask(&delete)), ErrorCode::NonEmptyGroup, "the coordinator can't tell which topics the members consume");
 }
 
 #[test]
 fn commits_keep_what_the_application_notes_with_them() {
-    // Why: Kafka Streams keeps its time there, and other clients whatever they like.
+    // Why: Kafka Streams stores its stream time in the commit metadata, and other clients store arbitrary data.
     let mut bench = Bench::new();
     let noted = |text: &str| OffsetAndMetadata { metadata: Some(text.into()), ..OffsetAndMetadata::new(5, 0) };
     assert_eq!(error_of(&bench.ask(&commit_as("", None, -1, noted("until noon"), None))), ErrorCode::None);
@@ -722,7 +722,7 @@ fn commits_keep_what_the_application_notes_with_them() {
 
 #[test]
 fn a_client_may_choose_how_long_its_offsets_are_kept() {
-    // Why: before version 5 of OffsetCommit it was the client's choice, and old clients still send it.
+    // Why: before OffsetCommit version 5 the client chose the retention time, and old clients still send it.
     let mut bench = Bench::with(GroupConfig { offsets_retention_check_interval_ms: 1_000, ..GroupConfig::default() });
     bench.ask(&commit_as("", None, -1, OffsetAndMetadata::new(5, 0), Some(60_000)));
     bench.run(59 * SECOND);
@@ -755,7 +755,7 @@ fn an_administrator_deletes_offsets_and_groups_that_nobody_uses() {
     let id = bench.held.remove(0);
     bench.failed(id, ErrorCode::NotEnoughReplicas);
     assert_eq!(error_of(&bench.answers[&ticket]), ErrorCode::CoordinatorNotAvailable);
-    assert_eq!(bench.state(), GroupState::Empty, "it is still in the log");
+    assert_eq!(bench.state(), GroupState::Empty, "the group is still in the log");
     bench.hold = false;
     assert_eq!(error_of(&bench.ask(&delete)), ErrorCode::None);
     assert_eq!(bench.state(), GroupState::Dead);

@@ -1,7 +1,7 @@
-//! Random calls, answers, cuts, crashes and restarts on the network alone.
+//! Tests the network layer in isolation with random requests, responses, cuts, crashes and restarts.
 //!
-//! Everything above the network relies on this: a request reaches its server at most once, and its caller learns exactly once how it ended,
-//! by an answer or an error.
+//! All higher layers rely on two guarantees: a request reaches its server at most once, and its caller gets exactly one result, either a
+//! response or an error.
 
 use kafka_sim::sim::network::{Delivery, Link, Network, NetworkEvent, Ticket};
 use kafka_sim::sim::queue::Queue;
@@ -45,7 +45,7 @@ impl Host {
                 }
                 Delivery::Reply { to, call, request, result, .. } => {
                     assert_eq!(self.callers.get(&call), Some(&to), "the reply of call {call} went to the wrong process");
-                    assert!(result.is_err() || result == Ok(Some(*request)), "call {call} got the answer of another");
+                    assert!(result.is_err() || result == Ok(Some(*request)), "call {call} got the response to another call");
                     let ends = self.ended.entry(call).or_default();
                     *ends += 1;
                     assert_eq!(*ends, 1, "call {call} ended twice");
@@ -105,7 +105,7 @@ fn storm(seed: u64) -> (usize, usize) {
         }
         host.drain(now, &mut chance);
     }
-    // Heal all links, so that every call ends by an answer or a timeout.
+    // Heal all links, so that every call ends with a response or a timeout.
     for a in 1..=NODES as i32 {
         for b in 1..=NODES as i32 {
             let link = Link { cut: false, ..host.network.link(NodeId(a), NodeId(b)) };

@@ -1,4 +1,4 @@
-//! The producer, with the test playing the brokers.
+//! Tests the producer in isolation, with the test acting as the brokers.
 
 use kafka_sim::clients::producer::{Producer, ProducerConfig};
 use kafka_sim::effect::{CallId, Channel, Effect, Effects, Reply};
@@ -6,11 +6,11 @@ use kafka_sim::errors::ErrorCode;
 use kafka_sim::fact::Fact;
 use kafka_sim::log::Log;
 use kafka_sim::log::producer_state::AppendCheck;
-use kafka_sim::protocol::{ProducedPartition, Broken, BrokerInfo, MetadataResponse, PartitionMetadata, Request, Response, TopicMetadata};
+use kafka_sim::protocol::{Broken, BrokerInfo, MetadataResponse, PartitionMetadata, ProducedPartition, Request, Response, TopicMetadata};
 use kafka_sim::record::{Record, RecordBatch, Topic, TopicId, TopicPartition};
-use kafka_sim::timer::ProducerTimer;
 use kafka_sim::sim::rng::Rng;
 use kafka_sim::sim::{EPOCH, MILLISECOND, Micros, NodeId, SECOND};
+use kafka_sim::timer::ProducerTimer;
 use std::rc::Rc;
 
 #[derive(Debug, PartialEq)]
@@ -104,7 +104,7 @@ impl Play {
         Response::Metadata(Box::new(MetadataResponse { brokers, controller: -1, topics: topics.iter().map(topic).collect() }))
     }
 
-    /// Answers all requests but Produce, until only those are waiting.
+    /// Responds to requests until only Produce requests are pending.
     fn settle(&mut self) {
         for _ in 0..200 {
             let other = self.calls.iter().position(|(_, _, request)| !matches!(**request, Request::Produce { .. }));
@@ -128,7 +128,7 @@ impl Play {
         self.act(|producer, now, out| producer.on_timer(now, ProducerTimer::Poll, out));
     }
 
-    /// Takes the Produce request that is waiting.
+    /// Takes the pending Produce request.
     fn produced(&mut self) -> (CallId, NodeId, Rc<Request>) {
         self.settle();
         let index = self.calls.iter().position(|(_, _, request)| matches!(**request, Request::Produce { .. }));
@@ -136,7 +136,10 @@ impl Play {
     }
 
     fn acknowledge(&mut self, call: (CallId, NodeId, Rc<Request>), base_offset: i64) {
-        let results = batches(&call.2).iter().map(|(p, _)| ProducedPartition { partition: p.clone(), error: ErrorCode::None, base_offset, current_leader: None }).collect();
+        let results = batches(&call.2)
+            .iter()
+            .map(|(p, _)| ProducedPartition { partition: p.clone(), error: ErrorCode::None, base_offset, current_leader: None })
+            .collect();
         self.reply(call, Ok(Response::Produce(results)));
     }
 
@@ -161,7 +164,7 @@ fn acknowledged(partition: i32, offset: i64) -> Outcome {
     Outcome::Acknowledged { partition: TopicPartition { topic: Rc::from("t"), partition }, offset: Some(offset) }
 }
 
-/// Kafka's own hash decides.
+/// The partition comes from the same key hash as in Kafka.
 #[test]
 fn a_key_chooses_its_partition() {
     let mut play = Play::new(ProducerConfig::default(), 4);
@@ -189,7 +192,7 @@ fn a_retry_keeps_its_sequence() {
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0)), (1, acknowledged(0, 1))]);
 }
 
-/// A paused leader can't say that it was replaced, so after the timeout the producer asks another broker.
+/// A paused leader can't report that it was replaced, so after the request timeout the producer asks another broker for metadata.
 #[test]
 fn a_silent_leader_is_left() {
     let mut play = Play::new(ProducerConfig::default(), 1);
@@ -223,7 +226,7 @@ fn an_unreachable_broker_costs_no_attempt() {
     assert_eq!(play.outcomes, [(0, Outcome::Failed { error: "NOT_ENOUGH_REPLICAS" })]);
 }
 
-/// Its sequence numbers leave a gap, so the producer starts the partition again at 0 in a new epoch.
+/// A failed batch leaves a gap in the sequence numbers, so the producer restarts the partition's sequence at 0 in a new epoch.
 #[test]
 fn a_failed_batch_bumps_the_epoch() {
     let mut play = Play::new(ProducerConfig::default(), 1);
@@ -261,7 +264,7 @@ fn batches_are_sent_again_in_order_of_their_sequences() {
     assert_eq!(play.outcomes.len(), 3);
 }
 
-/// The broker has lost its producer state, so the next batch in line is out of order. The producer starts a new epoch and loses nothing.
+/// The broker has lost its producer state, so it rejects the next batch as out of order. The producer starts a new epoch and loses nothing.
 #[test]
 fn out_of_order_for_the_next_in_line_renumbers() {
     let mut play = Play::new(ProducerConfig::default(), 1);
@@ -277,7 +280,7 @@ fn out_of_order_for_the_next_in_line_renumbers() {
     assert_eq!(play.outcomes.len(), 2);
 }
 
-/// After `max.block.ms` if the partition never appears, or after `delivery.timeout.ms` if nobody responds.
+/// A send fails after `max.block.ms` if its partition never appears, or after `delivery.timeout.ms` if the broker never responds.
 #[test]
 fn sends_time_out() {
     let mut play = Play::new(ProducerConfig { delivery_timeout: 40 * SECOND, ..ProducerConfig::default() }, 1);
@@ -313,7 +316,7 @@ fn a_lost_cluster_is_forgotten() {
     assert_eq!(play.outcomes[1], (1, Outcome::Failed { error: "TIMED_OUT" }));
 }
 
-/// It sends at once instead of waiting for `linger.ms`.
+/// On close, the producer sends its batches immediately instead of waiting for `linger.ms`.
 #[test]
 fn close_waits_for_every_outcome() {
     let mut play = Play::new(ProducerConfig { linger: 60 * SECOND, delivery_timeout: 120 * SECOND, ..ProducerConfig::default() }, 1);
@@ -328,7 +331,7 @@ fn close_waits_for_every_outcome() {
     assert_eq!(play.outcomes, [(0, acknowledged(0, 0))]);
 }
 
-/// Each record still gets an outcome of its own.
+/// After a batch is split, each record still gets its own result.
 #[test]
 fn a_large_batch_is_split() {
     let config = ProducerConfig { batch_size_bytes: 200, linger: 50 * MILLISECOND, ..ProducerConfig::default() };
@@ -354,7 +357,8 @@ fn a_large_batch_is_split() {
 
 #[test]
 fn a_broker_that_was_restarted_knows_only_the_last_batch_of_each_producer() {
-    // Why: a producer that sends two batches again after a restart writes both twice, although it is idempotent. Real clusters do that.
+    // Why: if a producer retries two batches after a broker restart, both can be written twice despite idempotence. Real clusters behave
+    // this way.
     let batch = |number: i32| RecordBatch {
         base_offset: number.into(),
         last_offset: number.into(),

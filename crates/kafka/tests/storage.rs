@@ -1,6 +1,6 @@
-//! When a log is flushed to disk, and what a power loss leaves of it.
+//! Tests when a log is flushed to disk, and which records survive a power loss.
 //!
-//! The recorded scenarios can't cover this, because a recording has to say how much each power loss keeps.
+//! The recorded scenarios can't cover this, because a recording has to specify how many records survive each power loss.
 
 use kafka_sim::log::{FlushPolicy, Log};
 use kafka_sim::record::{BatchKind, NO_PRODUCER_ID, Record, RecordBatch};

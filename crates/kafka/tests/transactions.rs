@@ -1,20 +1,20 @@
-//! Drives a transaction coordinator as producers and leaders do: requests go in, answers and markers come out.
+//! Tests a transaction coordinator in isolation: sends it requests as producers and leaders do, and checks its responses and markers.
 
 use kafka_sim::errors::ErrorCode;
 use kafka_sim::log::producer_state::ProducerStates;
 use kafka_sim::protocol::transaction::{EndMarkers, TransactionRequest, TransactionResponse};
 use kafka_sim::record::coordinator::{CoordinatorRecord, ProducerIdAndEpoch, TransactionState};
 use kafka_sim::record::{BatchKind, Record, RecordBatch, TopicPartition};
-use kafka_sim::transaction::config::TransactionConfig;
-use kafka_sim::transaction::coordinator::{TransactionCoordinator, TransactionEffects};
 use kafka_sim::sim::network::Ticket;
 use kafka_sim::sim::{EPOCH, Micros, SECOND};
+use kafka_sim::transaction::config::TransactionConfig;
+use kafka_sim::transaction::coordinator::{TransactionCoordinator, TransactionEffects};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 const ID: &str = "copier";
 
-/// A coordinator whose log acknowledges every write at once. Markers wait until [`Bench::write_markers`].
+/// A coordinator whose log acknowledges every write immediately. Markers stay pending until the test calls `write_markers`.
 struct Bench {
     now: Micros,
     coordinator: TransactionCoordinator,
@@ -75,7 +75,7 @@ impl Bench {
         self.answers.pop_front().expect("an answer")
     }
 
-    /// The producer that a request returns, or its error.
+    /// Sends a request and returns the producer id and epoch from its response, or the error.
     fn producer(&mut self, request: &TransactionRequest) -> Result<ProducerIdAndEpoch, ErrorCode> {
         match self.ask(request) {
             TransactionResponse::Producer { error: ErrorCode::None, producer } => Ok(producer.expect("a producer")),
@@ -106,7 +106,8 @@ impl Bench {
 
 #[test]
 fn producers_older_than_4_0_keep_their_epoch() {
-    // Why: EndTxn below version 5 doesn't tell them a new one. Most clients are such clients, and would be fenced by their own first commit.
+    // Why: EndTxn below version 5 doesn't return a new epoch. Most clients use those versions, and an epoch bump would fence them at their
+    // own first commit.
     let mut bench = Bench::new();
     let producer = bench.producer(&init(None)).expect("an id");
     for commit in [true, false, true] {
@@ -123,7 +124,7 @@ fn producers_older_than_4_0_keep_their_epoch() {
 
 #[test]
 fn producers_since_4_0_get_a_new_epoch_with_each_transaction() {
-    // Why: it tells late records and markers from those of the next transaction (KIP-890).
+    // Why: the new epoch distinguishes late records and markers from those of the next transaction (KIP-890).
     let mut bench = Bench::new();
     let producer = bench.producer(&init(None)).expect("an id");
     bench.added(&add(producer, false, &[0]));
@@ -136,7 +137,7 @@ fn producers_since_4_0_get_a_new_epoch_with_each_transaction() {
 
 #[test]
 fn leaders_verify_what_older_producers_have_added() {
-    // Why: a record that comes after the end of its transaction would begin one that never ends.
+    // Why: a record that arrives after the end of its transaction would start a hanging transaction.
     let mut bench = Bench::new();
     let producer = bench.producer(&init(None)).expect("an id");
     bench.added(&add(producer, false, &[0]));
@@ -145,12 +146,13 @@ fn leaders_verify_what_older_producers_have_added() {
     assert_eq!(bench.added(&add(producer, true, &[0])).0, ErrorCode::ConcurrentTransactions);
     bench.write_markers();
     assert_eq!(bench.added(&add(producer, true, &[0])), (ErrorCode::None, vec![partition(0)]));
-    assert_eq!(bench.state(), TransactionState::CompleteCommit, "verifying begins nothing");
+    assert_eq!(bench.state(), TransactionState::CompleteCommit, "verification does not start a transaction");
 }
 
 #[test]
 fn a_producer_goes_on_with_its_id_after_an_error() {
-    // Why: it names its id and epoch, so that it can neither fence a newer one nor be fenced by its own repeated request (KIP-360).
+    // Why: the producer sends its current id and epoch, so that it can neither fence a newer instance nor be fenced by its own retry
+    // (KIP-360).
     let mut bench = Bench::new();
     let first = bench.producer(&init(None)).expect("an id");
     let second = bench.producer(&init(Some(first))).expect("the next epoch");
@@ -164,7 +166,7 @@ fn a_producer_goes_on_with_its_id_after_an_error() {
 
 #[test]
 fn a_transaction_may_not_last_longer_than_the_broker_allows() {
-    // Why: an open transaction holds up everyone who reads committed records. Clients report this error by its name.
+    // Why: an open transaction blocks all `read_committed` consumers. Clients report this error by its name.
     let mut bench = Bench::new();
     let ask = |timeout_ms| TransactionRequest::InitProducerId { id: ID.into(), timeout_ms, known: None };
     assert_eq!(bench.producer(&ask(900_001)), Err(ErrorCode::InvalidTransactionTimeout));
@@ -180,7 +182,8 @@ fn a_transaction_may_not_last_longer_than_the_broker_allows() {
 
 #[test]
 fn a_log_takes_markers_in_the_epoch_of_their_transaction_only_from_older_producers() {
-    // Why: since 4.2 a marker in the same epoch counts as late (KIP-1228), but for older producers it is the only one there is.
+    // Why: since 4.2 a marker in its transaction's epoch is rejected as late (KIP-1228), but the markers of older producers always have
+    // that epoch.
     let producer = ProducerIdAndEpoch { id: 1, epoch: 0 };
     let record = Record { id: None, key: None, value: None, timestamp_ms: 0, coordinator: None };
     let batch =
@@ -200,7 +203,7 @@ fn a_log_takes_markers_in_the_epoch_of_their_transaction_only_from_older_produce
         ..RecordBatch::new([record])
     });
     assert!(!states.has_transaction(producer));
-    // The next transaction goes on with the sequence numbers.
+    // Sequence numbers continue in the next transaction.
     let next = RecordBatch { base_sequence: 1, ..batch };
     assert_eq!(states.check(&next), kafka_sim::log::producer_state::AppendCheck::Append);
 }

@@ -2,7 +2,7 @@
 //!
 //! `cargo bench --bench core -- instructions` counts instructions per event under valgrind instead, which other load on the machine doesn't
 //! disturb.
-#![allow(clippy::disallowed_methods, clippy::manual_checked_ops)] // a benchmark measures real time, and says nothing where there is nothing to compare
+#![allow(clippy::disallowed_methods, clippy::manual_checked_ops)] // a benchmark measures real time, and prints no ratio when the budget is 0
 
 use bytes::Bytes;
 use kafka_lab::kafka::protocol::Request;
@@ -25,7 +25,7 @@ struct Load {
     scenario: String,
     /// How many events to measure.
     events: u64,
-    /// The budget in events per second; 0 for none.
+    /// The target throughput in events per second, or 0 if there is no target.
     least: u64,
 }
 
@@ -52,7 +52,7 @@ fn loads() -> Vec<Load> {
     ]
 }
 
-/// The world after a scenario.
+/// Runs a scenario and returns the resulting world.
 fn world(scenario: &str) -> World {
     let mut world = World::new();
     for line in scenario.lines() {
@@ -77,8 +77,8 @@ fn per_second(count: u64, time: Duration) -> u64 {
     (u128::from(count) * 1_000_000_000 / time.as_nanos().max(1)) as u64
 }
 
-/// Measures events through a bare priority queue, without any simulation: machines differ by more than a factor of two, so compare their
-/// figures only relative to this one.
+/// Measures the throughput of a bare priority queue as a baseline. Machines differ by more than a factor of two, so compare results from
+/// different machines only relative to this baseline.
 fn reference() {
     const EVENTS: u64 = 10_000_000;
     let mut rng = Rng::stream(1, "reference");
@@ -99,7 +99,7 @@ fn speed() {
     reference();
     for load in loads() {
         let start = world(&load.scenario);
-        // The fastest of three, because disturbances only slow it down.
+        // Take the fastest of three runs, because other load on the machine can only slow a run down.
         let best = (0..3).map(|_| {
             let mut world = start.clone();
             let began = Instant::now();
@@ -114,7 +114,7 @@ fn speed() {
     }
 }
 
-/// Requests of a stock client, one after another, each with a batch of one record.
+/// Measures sequential Produce requests from a stock client, each with a batch of one record.
 fn outside() {
     const REQUESTS: i32 = 100_000;
     println!("\n{:<38} {:>12} {:>10}", "requests of a stock client", "a second", "each");
@@ -229,7 +229,7 @@ fn snapshots() {
     }
 }
 
-/// Runs itself twice under valgrind and takes the difference, so that the set-up doesn't count.
+/// Counts instructions per event. Runs this program twice under valgrind and takes the difference, which excludes the setup.
 fn instructions() {
     const FEW: u64 = 20_000;
     const MANY: u64 = 120_000;

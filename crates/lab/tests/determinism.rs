@@ -1,4 +1,4 @@
-//! The same inputs give the same run: natively and in a browser, live and replayed, and however the playhead has moved.
+//! Tests that the same inputs give the same run: natively and in a browser, live and replayed, and after any seeking.
 //!
 //! Rewinding, shared links and failing seeds all depend on this.
 
@@ -13,7 +13,7 @@ use kafka_lab::world::{World, canon};
 use std::collections::BTreeSet;
 
 fn command(line: &str) -> Command {
-    Command::parse_line(line).expect("a line that reads").expect("a command")
+    Command::parse_line(line).expect("a line that parses").expect("a command")
 }
 
 /// A hash of a world's whole state, private fields included.
@@ -40,7 +40,7 @@ fn busy_lab() -> Lab {
     ];
     for (at_ms, line) in lines {
         lab.seek(EPOCH + at_ms * MILLISECOND);
-        lab.apply(&command(line)).expect("a command that makes sense");
+        lab.apply(&command(line)).expect("a valid command");
     }
     lab.seek(EPOCH + 30 * SECOND);
     lab
@@ -57,7 +57,7 @@ fn replayed(lab: &Lab, at: Micros) -> Lab {
     fresh
 }
 
-// The page computes the same number in wasm. Shared links depend on the two being equal.
+// The page computes the same fingerprint in wasm. Shared links work only if the native and wasm fingerprints are equal.
 #[test]
 fn the_golden_run_is_the_same_everywhere() {
     let world = golden::golden_world().expect("the golden run must reach its end");
@@ -123,7 +123,7 @@ fn stepping_back_undoes_a_step_forward() {
     assert_eq!((lab.applied(), lab.world().step), (applied, step));
 }
 
-// Trying something out in the past must leave nothing of what lay ahead, and a clone of before all of it.
+// A command applied in the past must discard the recorded future, while a clone taken earlier keeps all of it.
 #[test]
 fn acting_in_the_past_starts_a_new_run() {
     let mut lab = busy_lab();
@@ -143,7 +143,7 @@ fn acting_in_the_past_starts_a_new_run() {
     assert_eq!(hash(old.world()), end);
 }
 
-// Otherwise a typo in the past would start a new run.
+// If a refused command changed the lab, a typo made while rewound would start a new run.
 #[test]
 fn a_refused_command_changes_nothing() {
     let mut lab = busy_lab();
@@ -170,7 +170,7 @@ fn undo_removes_the_last_command() {
     assert_eq!(lab.undo(10), None, "the commands to keep can't be undone");
 }
 
-// One click fails a whole rack. Taking back only its last command left the brokers dead.
+// One click can fail a whole rack with several commands. Undoing only the last command used to leave the brokers dead.
 #[test]
 fn undo_takes_back_all_commands_of_one_act() {
     let mut lab = busy_lab();
@@ -185,19 +185,19 @@ fn undo_takes_back_all_commands_of_one_act() {
     assert_eq!(lab.undo(0).as_deref(), Some(&command("resume 3")), "earlier commands are acts of their own");
 }
 
-// A search that comes to a state again, and two runs side by side, can only know that by the hash.
+// The search detects revisited states by the state hash, and side-by-side runs are compared by it.
 #[test]
 fn equal_clusters_have_the_same_hash_whenever_they_started() {
     const LATER: Micros = 100 * 24 * 3_600 * SECOND;
     for seed in 0..6 {
         let mut storm = Storm::new(seed).unwrap_or_else(|e| panic!("{e}"));
         storm.inject_faults(1_500).unwrap_or_else(|e| panic!("{e}"));
-        let script = Script::parse(&storm.script).expect("a storm prints what it did");
+        let script = Script::parse(&storm.script).expect("the storm's script parses");
         let (mut early, mut late) = (World::new(), World::new());
         late.idle_to(EPOCH + LATER);
         let mut seen = BTreeSet::new();
         for step in &script.steps {
-            let given = [&mut early, &mut late].map(|world| world.apply(&step.command).expect("a command that the storm gave"));
+            let given = [&mut early, &mut late].map(|world| world.apply(&step.command).expect("the storm already applied this command"));
             while early.take_answer(given[0]).is_none() {
                 assert!(early.step() && late.step());
             }
@@ -210,13 +210,13 @@ fn equal_clusters_have_the_same_hash_whenever_they_started() {
     }
 }
 
-// Otherwise a run that somebody looks at would no longer equal the same run that nobody sees.
+// If observing changed the state hash, an observed run would differ from the same run unobserved.
 #[test]
 fn observing_changes_no_hash() {
     let mut world = busy_lab().world().clone();
     let before = world.state_hash();
     for line in ["describe brokers", "describe records", "describe topic orders", "describe group g", "wait 5s"] {
-        world.apply(&command(line)).expect("a question");
+        world.apply(&command(line)).expect("a read-only command");
         assert_eq!(world.state_hash(), before, "after `{line}`");
     }
     Account::begin(&world).report(&world);

@@ -1,6 +1,6 @@
-//! Faults exactly when a test needs them: `on` waits for a request or an event, and then something happens.
+//! Tests fault injection at exact points: an `on` command waits for a request or an event, then injects a fault or runs a command.
 //!
-//! Why: a test that kills a broker "after two seconds" fails once in a hundred runs for another reason than the one it was written for.
+//! Why: a test that kills a broker "after two seconds" is flaky. Once in a hundred runs it fails for a reason unrelated to its purpose.
 
 use crate::stock_clients::{ASK, Server, partition, produce};
 use kafka_lab::kafka::errors::ErrorCode;
@@ -18,10 +18,10 @@ use kafka_lab::world::command::Command;
 use kafka_lab::world::{Reply, canon};
 use std::collections::BTreeSet;
 
-/// A cluster whose partition `orders-0` broker 1 leads, with a producer.
+/// A cluster with one producer, in which broker 1 leads `orders-0`.
 const SCENE: &str = "cluster brokers=3 seed=3\ntopic orders replicas=1,2,3/2,3,1 min.insync.replicas=2\nproducer p1\n";
 
-/// Runs lines after the scene, each with its answer on one line.
+/// Runs `lines` after `SCENE`. Returns the result and the output of those lines, joined with ` | `.
 fn played(lines: &str) -> (Outcome, String) {
     let outcome = run(&format!("{SCENE}{lines}"));
     assert_eq!(outcome.stopped, None, "{lines}");
@@ -30,12 +30,12 @@ fn played(lines: &str) -> (Outcome, String) {
     (outcome, answers.join(" | "))
 }
 
-/// How often a fact of this name happened.
+/// Counts the facts with this variant name.
 fn count(outcome: &Outcome, name: &str) -> usize {
     outcome.facts.iter().filter(|entry| <&str>::from(&entry.fact) == name).count()
 }
 
-// Why: this is the whole point. The third record is never stored, because the broker died before it could handle the request.
+// Why: exact timing is the purpose of `on`. Broker 1 never stores the third record, because it dies before it handles the request.
 #[test]
 fn a_command_is_given_exactly_when_a_request_arrives() {
     let (outcome, answers) = played(
@@ -67,7 +67,7 @@ fn events_are_waited_for_by_what_they_are_about() {
     assert!(at("ConfigChanged").is_some(), "the ISR has shrunk");
 }
 
-// Why: brokers that answer with an error don't do the work, and the producer sends the record again by itself.
+// Why: a broker that responds with an injected error must not process the request. The producer retries if the error is retriable.
 #[test]
 fn an_error_stands_in_the_answer_and_nothing_is_done() {
     let (outcome, answers) = played(
@@ -83,7 +83,7 @@ fn an_error_stands_in_the_answer_and_nothing_is_done() {
     assert_eq!((count(&outcome, "FaultInjected"), count(&outcome, "BatchRetried")), (3, 2));
 }
 
-// Why: this is how a record comes to be stored twice in life. An idempotent producer prevents it, and others can't.
+// Why: a lost response is how duplicates arise in real clusters. Only an idempotent producer prevents them.
 #[test]
 fn a_lost_response_makes_a_client_send_again() {
     let lost = "on Produce orders-0 lose response\nproduce PRODUCER orders partition=0 value=a\ndescribe log orders-0";
@@ -97,7 +97,7 @@ fn a_lost_response_makes_a_client_send_again() {
     assert!(answers.contains("2 start=0 end=1 epochs=0:0 | 0e0 -=a"), "{answers}");
 }
 
-// Why: what comes late meets another cluster: here the producer has given up waiting, and the record is stored all the same.
+// Why: a delayed request must delay both the append and the ack, while a delayed response must delay only the ack.
 #[test]
 fn messages_come_late() {
     let late = |part: &str| {
@@ -116,7 +116,7 @@ fn messages_come_late() {
     assert!(appended < 20 * MILLISECOND && (2 * SECOND..2 * SECOND + 20 * MILLISECOND).contains(&acknowledged));
 }
 
-// Why: consumers fetch in sessions whose later requests don't name their partitions, and followers fetch with the same API.
+// Why: incremental requests in a fetch session don't list their partitions, and followers use the same Fetch API as consumers.
 #[test]
 fn the_fetches_of_one_client_can_be_met() {
     let (outcome, answers) = played(
@@ -136,7 +136,7 @@ fn the_fetches_of_one_client_can_be_met() {
     assert_eq!(answers, "orders-0@0 | nothing | orders-0@0 -=a | orders-0@0 -=a");
     let clients =
         outcome.facts.iter().filter_map(|entry| if let Fact::FaultInjected { client, .. } = entry.fact { Some(client) } else { None });
-    assert_eq!(clients.collect::<BTreeSet<_>>().len(), 1, "followers fetch on");
+    assert_eq!(clients.collect::<BTreeSet<_>>().len(), 1, "fetches of followers are not affected");
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn a_groups_commit_can_be_met() {
     assert_eq!((count(&outcome, "FaultInjected"), answers.contains("CommitFailedException")), (1, true), "{answers}");
 }
 
-// Why: the connection breaks in the message's place, and the producer sends the record again.
+// Why: losing a message is modeled as a broken connection, after which the producer retries the record.
 #[test]
 fn messages_in_hand_can_be_lost_and_delayed() {
     for (line, is_duplicate) in
@@ -177,11 +177,11 @@ fn messages_in_hand_can_be_lost_and_delayed() {
             assert_eq!(late.at - sent_at >= SECOND, line.starts_with("delay"), "{line}");
         }
     }
-    let refused = run(&format!("{SCENE}lose request p1 1")).stopped.expect("nothing is on its way").cause.to_string();
+    let refused = run(&format!("{SCENE}lose request p1 1")).stopped.expect("no request is in flight").cause.to_string();
     assert!(refused.contains("No request from \"p1\" is on its way to broker-1."), "{refused}");
 }
 
-// Why: the page offers these for the message that somebody has selected, among others like it.
+// Why: the page offers these commands for the message that the user has selected, which may be one of several similar messages.
 #[test]
 fn a_selected_message_has_its_commands() {
     let (outcome, _) = played("produce p1 orders partition=0 value=a\nsend p1 orders partition=0 value=b\nwait 6ms");
@@ -195,7 +195,7 @@ fn a_selected_message_has_its_commands() {
     );
 }
 
-// Why: lines that cause each other's occurrences must not stop time.
+// Why: `on` commands that trigger each other must not loop forever at one instant.
 #[test]
 fn no_lines_can_stop_time() {
     let (outcome, _) = played(
@@ -210,7 +210,7 @@ fn no_lines_can_stop_time() {
     assert!(outcome.world.step > 0);
 }
 
-// Why: a test in any language arms a fault, lets its application run into it, looks at it, and lets the cluster go on.
+// Why: a test in any language can arm a fault, let its application trigger it, inspect the result, and then resume the cluster.
 #[test]
 fn a_test_can_pause_the_cluster_at_an_exact_point() {
     let mut server = Server::new();
@@ -223,13 +223,13 @@ fn a_test_can_pause_the_cluster_at_an_exact_point() {
     assert_eq!((server.told().as_str(), server.world.waiting()), ("1:1", waiting));
     server.request(1, 2, produce(1, &["b"]));
     server.run(SECOND);
-    assert_eq!((server.told().as_str(), server.world.waiting()), ("", waiting - 1), "it stands still, and who waits for that hears of it");
+    assert_eq!((server.told().as_str(), server.world.waiting()), ("", waiting - 1), "the broker is paused, and `wait on` has completed");
     server.give("resume 1");
     server.run(SECOND);
     assert_eq!(server.told(), "1:2");
 }
 
-// Why: stock clients decide what to do by the error, the silence or the closed connection that they get.
+// Why: stock clients react differently to an error, a missing response and a closed connection.
 #[test]
 fn clients_from_outside_meet_the_same_faults() {
     let mut server = Server::new();
@@ -266,10 +266,10 @@ fn clients_from_outside_meet_the_same_faults() {
         let later = if connection > 3 { format!("{connection}:1") } else { String::new() };
         assert_eq!(server.told(), later, "{line}");
     }
-    assert_eq!(server.replay().state_hash(), server.world.state_hash(), "its recording leads to the same cluster");
+    assert_eq!(server.replay().state_hash(), server.world.state_hash(), "replaying the recording gives the same cluster");
 }
 
-// Why: a paused process can't refuse anything, and what waited for it is refused once it goes on.
+// Why: a paused process can't respond, so a queued request gets its injected error only after the broker resumes.
 #[test]
 fn a_paused_broker_refuses_later() {
     let mut server = Server::new();
@@ -285,7 +285,7 @@ fn a_paused_broker_refuses_later() {
     assert_eq!(produced[0].error, ErrorCode::MessageTooLarge);
 }
 
-// Why: whoever meets an error has to learn that somebody asked for it, and by which line.
+// Why: a user who sees an injected error must be able to find out that it was injected, and by which command.
 #[test]
 fn why_leads_to_the_line() {
     let line = "on Produce orders-0 error INVALID_RECORD";
@@ -303,7 +303,7 @@ fn why_leads_to_the_line() {
     assert!(told.iter().any(|told| told == "FaultInjected error INVALID_RECORD api=Produce client=p1"), "{told:?}");
 }
 
-// Why: a link that somebody shares has to show what its sender saw.
+// Why: a shared link must show the same run that its sender saw.
 #[test]
 fn a_run_with_faults_replays_from_its_text_and_its_link() {
     let lines = "on Produce orders-0 nth=2 lose response
@@ -323,10 +323,10 @@ fn a_run_with_faults_replays_from_its_text_and_its_link() {
     let mut back = player.clone();
     back.lab.seek(player.lab.now() - 15 * SECOND);
     back.lab.seek_place(player.lab.place());
-    assert_eq!(back.lab.world().state_hash(), state, "a snapshot knows what still waits");
+    assert_eq!(back.lab.world().state_hash(), state, "a snapshot includes the pending triggers");
 }
 
-// Why: a request that has no name here can't be waited for, and an error that a client can't get proves nothing.
+// Why: `on` can't wait for a request that is missing from `APIS`, and it must accept every error that a client can get for that request.
 #[test]
 fn every_request_can_be_waited_for() {
     let outcome = run(&format!(

@@ -1,4 +1,4 @@
-//! Following a run that another program records, as the page follows the cluster of `kafka-playground serve`.
+//! Tests following a run that another program records, as the page follows the cluster of `kafka-playground serve`.
 
 use kafka_lab::lab::Lab;
 use kafka_lab::lab::player::Player;
@@ -7,14 +7,14 @@ use kafka_lab::world::World;
 use kafka_lab::world::command::{Command, Outside};
 use kafka_lab::world::script::Script;
 
-/// A run of stock clients whose leader is cut off.
+/// A recorded run with stock clients, in which the leader is cut off.
 const RUN: &str = include_str!("../../../tests/clients/cut-off.txt");
 
-/// What a server tells of a run: its scenario so far, then what is new after so many steps each time.
+/// The data that a server streams for a run: the initial scenario, then an update every fixed number of steps.
 struct Stream {
     begin: String,
     more: Vec<String>,
-    /// Where it is in the end.
+    /// The server's world at the end of the run.
     world: World,
 }
 
@@ -58,7 +58,7 @@ fn is_the_same(lab: &Lab, recorded: &Lab) {
 
 #[test]
 fn a_followed_run_is_the_recorded_one_wherever_the_playhead_stands() {
-    // Why: the page shows somebody's real application. Whatever it says of it must have happened, also while the person looks back.
+    // Why: the page shows a user's real application, so it must show exactly the recorded run, even while the user has rewound.
     let recorded = Player::open(RUN).expect("a recording").lab;
     let stream = Stream::of(RUN, 40);
     assert!(stream.more.len() > 10, "{} pieces", stream.more.len());
@@ -75,7 +75,7 @@ fn a_followed_run_is_the_recorded_one_wherever_the_playhead_stands() {
         let mut player = follow(&stream);
         for (piece, lines) in stream.more.iter().enumerate() {
             player.lab.hear(lines);
-            // Some pieces take longer than a frame.
+            // Some updates take more than one frame to process.
             player.catch_up(30);
             go(&mut player, piece);
         }
@@ -90,7 +90,7 @@ fn a_followed_run_is_the_recorded_one_wherever_the_playhead_stands() {
 
 #[test]
 fn the_playhead_stays_at_the_end_or_in_the_past() {
-    // Why: live means now, and whoever looks at a moment of the past wants to go on looking at it.
+    // Why: in live mode the playhead follows the end of the run, but when paused in the past it must stay there as updates arrive.
     let stream = Stream::of(RUN, 40);
     let mut player = follow(&stream);
     let (first, rest) = stream.more.split_at(stream.more.len() / 2);
@@ -107,21 +107,21 @@ fn the_playhead_stays_at_the_end_or_in_the_past() {
     let (at, facts) = (player.lab.now(), player.lab.happened());
     catch_up(&mut player, rest);
     assert_eq!((player.lab.now(), player.lab.happened()), (at, facts));
-    assert!(player.lab.is_in_past() && player.lab.all_facts().len() > facts, "what came since is known");
-    // Time that runs from here ends where the other program has come.
+    assert!(player.lab.is_in_past() && player.lab.all_facts().len() > facts, "later updates are still recorded");
+    // Playback from here stops at the latest instant that the server has reached.
     player.playing = true;
     for _ in 0..200 {
         player.frame(SECOND / 10, 10_000_000);
     }
     assert!(player.is_live());
     assert_eq!(player.lab.now(), stream.world.now);
-    assert!(!player.lab.step(), "what comes next is up to the other program");
+    assert!(!player.lab.step(), "the lab must not step past the server");
     assert_eq!(player.lab.world().state_hash(), stream.world.state_hash());
 }
 
 #[test]
 fn another_state_is_noticed() {
-    // Why: a page that shows something else than the cluster must say so.
+    // Why: the page must report it if its state differs from the server's cluster.
     let stream = Stream::of(RUN, 40);
     let (end, hash) = (stream.world.when(), stream.world.state_hash());
     for (line, differs) in [(format!("{end} {hash:016x}"), false), (format!("{end} {:016x}", hash ^ 1), true), ("nonsense".into(), true)] {
@@ -135,7 +135,7 @@ fn another_state_is_noticed() {
 
 #[test]
 fn a_long_run_forgets_its_beginning() {
-    // Why: a page that follows a busy cluster for days must not keep every request of its clients, and goes on as before.
+    // Why: a page that follows a busy cluster for days must discard old client requests, and still keep following correctly.
     let (run, _) = RUN.trim_end().rsplit_once('\n').expect("the last line says where it ends");
     let stream = Stream::of(&format!("{run}\n@120\n"), 40);
     let mut player = follow(&stream);
@@ -160,7 +160,7 @@ fn a_long_run_forgets_its_beginning() {
 
 #[test]
 fn acting_leaves_the_outside_clients_behind() {
-    // Why: nobody can turn back the time of a real application. The simulation goes on without it, and the live run is not touched.
+    // Why: a real application can't be rewound. The forked simulation continues without it, and the live run is unaffected.
     let stream = Stream::of(RUN, 40);
     let mut player = follow(&stream);
     stream.more.iter().for_each(|lines| player.lab.hear(lines));
@@ -175,7 +175,7 @@ fn acting_leaves_the_outside_clients_behind() {
     let given = |command: &&Command| matches!(command, Command::Outside(Outside::Close { .. }));
     let since = player.lab.commands().iter().filter(|recorded| recorded.when.at == at).map(|recorded| &*recorded.command);
     assert_eq!(since.filter(given).count(), open.len());
-    // It is a run like any other.
+    // The fork replays from its scenario like any other run.
     player.lab.seek(at + 20 * SECOND);
     let again = Player::open(&player.lab.scenario()).expect("a scenario").lab;
     is_the_same(&player.lab, &again);

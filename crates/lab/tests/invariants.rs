@@ -1,4 +1,4 @@
-//! Storms: random commands and faults over many seeds, with every invariant checked after every step. Then the cluster must recover.
+//! Runs storms: random commands and faults over many seeds, with every invariant checked after every step. Then the cluster must recover.
 //!
 //! A user may break anything at any moment. A failure prints the scenario that replays it; `kafka-playground storm` runs longer storms.
 
@@ -10,7 +10,7 @@ use kafka_lab::sim::rng::Rng;
 use kafka_lab::world::World;
 use kafka_lab::world::command::Command;
 
-/// Enough for more than a million steps.
+/// The number of storms, chosen so that they total more than a million steps.
 const SEEDS: u64 = 40;
 
 #[test]
@@ -38,7 +38,7 @@ fn a_storms_scenario_replays_it() {
     );
 }
 
-// Without this, a checker that never complains would pass the test above.
+// Without this test, a checker that never reports a violation would let all storms pass.
 #[test]
 fn the_checker_sees_a_lost_record() {
     let mut storm = Storm::new(1).unwrap_or_else(|e| panic!("{e}"));
@@ -85,7 +85,7 @@ fn no_bytes_make_the_grammar_panic() {
     }
 }
 
-// Commands may come in any order; those that make no sense must be refused.
+// Commands may come in any order. Invalid commands must be refused without a panic.
 #[test]
 fn no_command_makes_the_world_panic() {
     let nodes = ["1", "2", "3", "9", "3001", "3002", "p", "q", "c", "d", "zk", "nobody"];
@@ -152,6 +152,6 @@ fn no_command_makes_the_world_panic() {
             world.take_answer(wait)
         });
         assert!(answer.is_some(), "seed {seed}: time no longer passes");
-        assert!(accepted > 20, "seed {seed}: only {accepted} commands made sense");
+        assert!(accepted > 20, "seed {seed}: only {accepted} commands were accepted");
     }
 }

@@ -1,7 +1,5 @@
-//! A run as text: what is printed, linked or saved opens to the same world, wherever and whenever the person acted.
+//! Tests that a run that is printed, linked or saved opens to the same world, at whatever instants the user applied commands.
 
-use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::error::{LineError};
 use kafka_lab::lab::player::{OPENING, Player, REAL_TIME};
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::lab::{Lab, export, link, runner};
@@ -10,10 +8,12 @@ use kafka_lab::sim::{EPOCH, Micros, NodeId, SECOND};
 use kafka_lab::world::World;
 use kafka_lab::world::apply::CommandId;
 use kafka_lab::world::command::{Command, When};
+use kafka_lab::world::error::LineError;
+use kafka_lab::world::error::ScenarioError;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The whole state of a world, private fields included, but for the answers, which may have been taken.
+/// Formats the whole state of a world, including private fields. Leaves out command results, which a caller may already have taken.
 fn state(mut world: World) -> String {
     for id in 1..=1_000 {
         world.take_answer(CommandId(id));
@@ -21,7 +21,7 @@ fn state(mut world: World) -> String {
     format!("{world:?}")
 }
 
-/// Where two states differ first; `None` if they are equal.
+/// Returns the text around the first difference between two states, or `None` if they are equal.
 fn difference(one: &str, other: &str) -> Option<String> {
     let at = one.bytes().zip(other.bytes()).position(|(a, b)| a != b).or((one.len() != other.len()).then_some(0))?;
     let near = |text: &str| String::from_utf8_lossy(&text.as_bytes()[at.saturating_sub(300)..(at + 100).min(text.len())]).into_owned();
@@ -32,7 +32,7 @@ fn open(text: &str) -> Lab {
     Player::open(text).unwrap_or_else(|error| panic!("{error}\n{text}")).lab
 }
 
-/// A run of someone who never waits: acts while commands wait for their answers, between the steps of one instant, and in the past.
+/// Generates a run whose commands are applied while other commands are pending, between the steps of one instant, and in the past.
 fn random_run(seed: u64) -> Lab {
     let mut storm = Storm::new(seed).expect("a set-up");
     let mut lab = open(&storm.script);
@@ -65,17 +65,17 @@ fn any_run_opens_from_its_text_to_the_same_world() {
         assert_eq!(difference(&state(again.world().clone()), &state(lab.end())), None, "seed {seed}:\n{text}");
         assert_eq!(again.commands(), lab.commands(), "seed {seed}");
         within_an_instant += text.lines().filter(|line| line.starts_with('@') && line.contains('+')).count();
-        // Going back does not change what the run is.
+        // Rewinding does not change the run's scenario.
         lab.seek(EPOCH + SECOND);
         assert_eq!(lab.scenario(), text, "seed {seed}");
-        // The command line runs the same.
+        // The command line's runner reaches the same point.
         let outcome = runner::run(&text);
         assert_eq!((outcome.stopped, outcome.world.when()), (None, again.world().when()), "seed {seed}");
     }
     assert!(within_an_instant > 2, "only {within_an_instant} commands came between the steps of an instant");
 }
 
-// Acting during the set-up leaves only what was set up by then.
+// A command applied during the setup keeps the setup commands before it and discards the rest.
 #[test]
 fn a_branch_in_the_set_up_keeps_its_beginning() {
     let mut lab = open(OPENING);
@@ -88,7 +88,7 @@ fn a_branch_in_the_set_up_keeps_its_beginning() {
     assert_eq!(difference(&state(again.world().clone()), &state(lab.world().clone())), None);
 }
 
-/// A run of someone who clicks on the page: mostly Send, now and then a broker's power button.
+/// Generates a run of `acts` clicks on the page: mostly Send, sometimes a broker's power button or a network cut.
 fn clicked(acts: u64) -> Lab {
     let mut player = Player::open(OPENING).expect("the opening scene");
     let mut rng = Rng::stream(7, "clicks");
@@ -104,7 +104,7 @@ fn clicked(acts: u64) -> Lab {
             3 => "heal".to_owned(),
             _ => format!("send p1 orders key={} value={number}", ["apple", "lemon", "lime", "banana", "plum"][rng.below(5) as usize]),
         };
-        lab.apply(&Command::parse(&line).expect("a command")).expect("it makes sense");
+        lab.apply(&Command::parse(&line).expect("a command")).expect("a valid command");
     }
     player.lab
 }
@@ -120,7 +120,7 @@ fn links_are_short() {
     }
 }
 
-// Whoever opens a link sees what the other person saw, to the step.
+// The recipient of a link must see the same step of the run as its sender.
 #[test]
 fn a_link_opens_where_its_playhead_was() {
     let mut lab = random_run(3);
@@ -135,7 +135,7 @@ fn a_link_opens_where_its_playhead_was() {
     }
 }
 
-// Links are in lessons, tickets and chats: whatever changes here, each of them opens what it opened when it was made.
+// Links are kept in lessons, tickets and chats, so every old link must keep opening the same scenario.
 #[test]
 fn every_link_ever_made_opens() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/links");
@@ -171,7 +171,8 @@ fn a_broken_link_says_where() {
     assert_eq!(error(&changed), "It was changed after it was created.");
 }
 
-// Repeated lines take hardly any room in a link. It may fail, but must not block the page or fill its memory.
+// Repeated lines compress well, so a short link can request a lot of work. Opening it may fail, but must not block the page or exhaust
+// memory.
 #[test]
 fn a_link_cannot_ask_for_endless_work() {
     let set_up = "cluster brokers=1\ntopic t partitions=1\nproducer p1\n";
@@ -182,7 +183,7 @@ fn a_link_cannot_ask_for_endless_work() {
     }
 }
 
-// Perfetto drops what does not follow the Trace Event Format, without a word.
+// Perfetto silently drops events that don't follow the Trace Event Format.
 #[test]
 fn a_trace_follows_the_format() {
     let mut lab = clicked(5);
@@ -202,9 +203,9 @@ fn a_trace_follows_the_format() {
         match event["ph"].as_str() {
             Some("M") => assert_eq!(event["name"], "thread_name"),
             Some("i") => assert!(event["s"] == "g" || event["s"] == "t" && threads.contains(&place.0.expect("a thread"))),
-            // Slices of a thread may lie in each other, but not overlap: these are as short as can be.
+            // Slices of a thread may nest but not overlap, so all slices have the minimum duration.
             Some("X") => _ = (assert_eq!(event["dur"], 1), slices.insert(place)),
-            // An arrow binds to the slice around it.
+            // A flow event (an arrow) binds to its enclosing slice.
             Some("s") => assert!(slices.contains(&place) && sent.insert(id.expect("an id"), ts).is_none(), "{event}"),
             Some("f") => {
                 assert!(slices.contains(&place) && event["bp"] == "e" && sent[&id.expect("an id")] < ts, "{event}");

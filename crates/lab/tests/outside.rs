@@ -1,7 +1,7 @@
-//! Programs outside of the simulation: stock clients that a server connects to the cluster.
+//! Tests stock clients: real programs that a server connects to the simulated cluster.
 //!
-//! A real client can't be told that it is only simulated: whatever it has sent counts, it hears of a closed connection at once and of a silent
-//! machine never, and what it did must happen again in every replay.
+//! A stock client must see the behaviour of a real cluster: everything it has sent takes effect, a closed connection is reported
+//! immediately, and an unreachable machine is never reported. Every replay must reproduce the client's actions.
 
 use crate::stock_clients::{ASK, Server, batch, compressed, fetch, fetch_all, log, partition, produce, produce_to, seal};
 use base64::Engine;
@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::rc::Rc;
 
-// Why: clients pipeline, and match answers to requests by their order.
+// Why: clients pipeline requests, and match responses to requests by their order.
 #[test]
 fn answers_come_in_the_order_of_the_requests_on_a_connection() {
     let mut server = Server::new();
@@ -42,7 +42,7 @@ fn answers_come_in_the_order_of_the_requests_on_a_connection() {
     assert_eq!((read[0].error, read[0].batches.len(), read[0].high_watermark), (ErrorCode::None, 1, 2));
 }
 
-// Why: a client that asked for no answer would take one for the answer to its next request.
+// Why: a client that expects no response would mistake one for the response to its next request.
 #[test]
 fn a_produce_request_with_acks_0_gets_no_answer() {
     let mut server = Server::new();
@@ -52,7 +52,7 @@ fn a_produce_request_with_acks_0_gets_no_answer() {
     server.run(SECOND);
     assert_eq!(server.told(), "");
     let log = server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).expect("a log");
-    assert_eq!(log.end_offset(), 1, "what was sent before the connection closed still counts");
+    assert_eq!(log.end_offset(), 1, "a request sent before the connection closed is still processed");
 }
 
 // Why: clients find another broker when a connection closes, and wait for their own timeout when it doesn't.
@@ -66,18 +66,19 @@ fn a_killed_broker_closes_its_connections_and_one_without_power_falls_silent() {
     server.give("power-loss 2");
     (1..=3).for_each(|connection| server.request(connection, 1, ASK));
     server.run(30 * SECOND);
-    assert_eq!(server.told(), "1:closed 3:1", "broker 2 says nothing");
+    assert_eq!(server.told(), "1:closed 3:1", "broker 2 does not respond");
     server.connect(4, "checkout", 1);
     server.connect(5, "checkout", 2);
     server.request(5, 1, ASK);
     server.run(SECOND);
-    assert_eq!(server.told(), "4:closed", "nobody listens at broker 1, and a machine without power ignores new connections");
+    assert_eq!(server.told(), "4:closed", "broker 1 refuses connections, and a machine without power ignores new connections");
     server.give("start 2");
     server.run(200 * SECOND);
-    assert_eq!(server.told(), "5:closed 2:closed", "a machine that is back resets the connections it knows nothing of");
+    assert_eq!(server.told(), "5:closed 2:closed", "a restarted machine resets unknown connections");
 }
 
-// Why: the kernel accepts connections for a paused process. A real client sends its requests then, and would wait for ever if they got lost.
+// Why: the kernel accepts connections for a paused process. A real client then sends its requests, and would wait forever if they were
+// lost.
 #[test]
 fn what_is_sent_to_a_paused_broker_waits_for_it() {
     let mut server = Server::new();
@@ -94,7 +95,7 @@ fn what_is_sent_to_a_paused_broker_waits_for_it() {
     assert_eq!(server.told(), "1:1 2:1 2:2");
 }
 
-// Why: somebody who cuts one client off wants to see what that client does, and nobody else.
+// Why: a user who cuts off one client wants to see how that client reacts, with the other clients unaffected.
 #[test]
 fn a_cut_link_affects_one_client() {
     let mut server = Server::new();
@@ -107,7 +108,7 @@ fn a_cut_link_affects_one_client() {
     assert_eq!(server.told(), "2:1 3:1");
     server.give("heal");
     server.run(10 * SECOND);
-    assert_eq!(server.told(), "1:1", "TCP sends again what a cut link held back");
+    assert_eq!(server.told(), "1:1", "TCP retransmits the data once the link is healed");
     server.give("slow 1 checkout latency=100ms");
     server.request(1, 2, ASK);
     server.run(199 * MILLISECOND);
@@ -116,7 +117,7 @@ fn a_cut_link_affects_one_client() {
     assert_eq!(server.told(), "1:2");
 }
 
-// Why: these are the faults of a client that somebody can cause from the page, without touching the program itself.
+// Why: these are the client faults that a user can inject from the page, without touching the client's process.
 #[test]
 fn a_client_can_be_frozen_and_killed() {
     let mut server = Server::new();
@@ -125,7 +126,7 @@ fn a_client_can_be_frozen_and_killed() {
     server.give("freeze checkout");
     server.request(1, 1, ASK);
     server.run(SECOND);
-    assert_eq!(server.told(), "", "the cluster hears nothing of a frozen client");
+    assert_eq!(server.told(), "", "the cluster receives nothing from a frozen client");
     server.give("thaw checkout");
     server.run(SECOND);
     assert_eq!(server.told(), "1:1");
@@ -135,10 +136,10 @@ fn a_client_can_be_frozen_and_killed() {
     server.connect(3, "checkout", 1);
     server.request(3, 1, ASK);
     server.run(SECOND);
-    assert_eq!(server.told(), "3:1", "what comes over a lost connection has no effect, and the program may connect again");
+    assert_eq!(server.told(), "3:1", "a closed connection is ignored, and the client may reconnect");
 }
 
-// Why: tools change lists item by item, give defaults back, and ask first whether a change would be accepted.
+// Why: admin tools change list settings item by item, restore defaults, and validate a change without applying it.
 #[test]
 fn administrators_can_ask_for_what_no_command_does() {
     let mut server = Server::new();
@@ -169,12 +170,12 @@ fn administrators_can_ask_for_what_no_command_does() {
     assert_eq!(config(&server, "cleanup.policy"), "compact");
     assert_eq!(ask(&mut server, alter("cleanup.policy", AlterConfigOp::Delete)), ErrorCode::None);
     assert_eq!(config(&server, "cleanup.policy"), "default");
-    assert_eq!(ask(&mut server, alter("retention.ms", AlterConfigOp::Append("5".into()))), ErrorCode::InvalidConfig, "it is no list");
+    assert_eq!(ask(&mut server, alter("retention.ms", AlterConfigOp::Append("5".into()))), ErrorCode::InvalidConfig, "it is not a list");
 
     let more = |replicas: Option<Vec<Vec<i32>>>| AdminRequest::CreatePartitions { topic: "orders".into(), count: 3, replicas };
     let partitions = |server: &Server| server.world.metadata().expect("metadata").topics.get("orders").expect("the topic").partitions.len();
     assert_eq!(ask(&mut server, AdminRequest::Validate(Box::new(more(None)))), ErrorCode::None);
-    assert_eq!(partitions(&server), 2, "it was only asked");
+    assert_eq!(partitions(&server), 2, "the request was only validated");
     assert_eq!(ask(&mut server, more(Some(vec![vec![1, 2]]))), ErrorCode::InvalidReplicaAssignment, "the others have three replicas");
     assert_eq!(ask(&mut server, more(Some(vec![vec![3, 1, 2]]))), ErrorCode::None);
     let added = TopicPartition::new(&"orders".into(), 2);
@@ -194,12 +195,12 @@ fn programs_that_have_ended_are_forgotten() {
     assert!(server.world.client("test-1").is_none() && server.world.client("test-1499").is_some());
     server.request(0, 1, ASK);
     server.run(SECOND);
-    assert_eq!(server.told(), "0:1", "whoever is connected stays");
+    assert_eq!(server.told(), "0:1", "a connected client is kept");
 }
 
 #[test]
 fn share_groups_can_be_deleted_once_nobody_reads() {
-    // Why: a share group's offsets are spread over share coordinators. Whoever comes next under its name must not find them.
+    // Why: a share group's offsets are spread over share coordinators. A later group with the same name must not inherit them.
     let mut server = Server::new();
     server.give("share s1 topics=orders group=work");
     server.run(10 * SECOND);
@@ -229,7 +230,8 @@ fn share_groups_can_be_deleted_once_nobody_reads() {
     assert_eq!(delete(&mut server, None), ErrorCode::GroupIdNotFound);
 }
 
-// Why: once a static member has joined, franz-go says only its member id. The group must still know whose place a restarted one takes.
+// Why: once a static member has joined, franz-go sends only its member id. The group must still know which member a restarted instance
+// replaces.
 #[test]
 fn a_static_member_need_not_repeat_its_instance() {
     let mut server = Server::new();
@@ -268,7 +270,7 @@ fn a_static_member_need_not_repeat_its_instance() {
     assert_eq!(heartbeat("second", 0, Some("till-1")), (ErrorCode::None, epoch), "nothing is assigned anew");
 }
 
-// Why: clients choose their names freely, and commands must be able to say them.
+// Why: clients choose their names freely, and commands must be able to refer to every client.
 #[test]
 fn a_client_has_a_name_that_commands_can_say() {
     let mut server = Server::new();
@@ -283,7 +285,7 @@ fn a_client_has_a_name_that_commands_can_say() {
     }
 }
 
-// Why: headers, timestamps and compression are the client's own business. Others must get what it sent, to the byte.
+// Why: headers, timestamps and compression are up to the producer. Consumers must get exactly the bytes that it sent.
 #[test]
 fn a_batch_comes_back_as_it_was_sent_but_for_offset_and_epoch() {
     let mut server = Server::new();
@@ -301,7 +303,7 @@ fn a_batch_comes_back_as_it_was_sent_but_for_offset_and_epoch() {
     assert_eq!(rest, sent[16..]);
 }
 
-// Why: whoever looks at the records of a real application wants to read them, however they were compressed.
+// Why: a user who inspects the records of a real application must be able to read them with any compression codec.
 #[test]
 fn records_can_be_read_whatever_their_compression() {
     let plain = batch(&["a=apple", "b=", "c=\u{0}\u{1}"]);
@@ -347,7 +349,7 @@ fn records_can_be_read_whatever_their_compression() {
     }
 }
 
-// Why: a client that sends garbage must hear of it, and what it says of its sizes must not be believed.
+// Why: a client that sends a corrupt batch must get an error, and the sizes in a batch are untrusted.
 #[test]
 fn damaged_batches_are_refused_and_never_break_anything() {
     let good = batch(&["a=1", "b=2"]);
@@ -378,13 +380,13 @@ fn damaged_batches_are_refused_and_never_break_anything() {
             }
             batch[22] = codec;
             seal(&mut batch);
-            let batch = RecordBatch::sent(batch.into(), 0).expect("nobody has looked inside yet");
+            let batch = RecordBatch::sent(batch.into(), 0).expect("the records are not decoded yet");
             assert!(batch.open().map_or_else(|why| matches!(why, Closed::Unreadable(_)), |records| records.len() == 2));
         }
     }
 }
 
-// Why: a compacted topic keeps the last value of each key, whoever wrote it, with the headers that it came with.
+// Why: a compacted topic keeps the last value of each key with its original headers, no matter which client wrote it.
 #[test]
 fn compaction_looks_into_the_records_of_stock_clients() {
     let mut server = Server::new();
@@ -407,7 +409,7 @@ fn compaction_looks_into_the_records_of_stock_clients() {
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
 }
 
-// Why: whoever looks at a real application wants to know what it still waits for. Its own log says no more than that a connection broke.
+// Why: a user wants to know which requests a real application still waits for. The application's own log only says that a connection broke.
 #[test]
 fn what_became_of_a_clients_requests_is_known() {
     let mut server = Server::new();
@@ -455,8 +457,8 @@ fn what_became_of_a_clients_requests_is_known() {
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
 }
 
-// Why: a client that has lost a connection may close its others before it sends again. When it does is a race, and must not change the
-// reason that a test's report gives.
+// Why: a client that has lost a connection may close its other connections before it retries. The timing is a race, and must not change the
+// cause that a test report gives.
 #[test]
 fn a_batch_that_comes_again_is_known_although_its_client_was_gone_in_between() {
     let reasons = |closes_in_between: bool| {
@@ -483,7 +485,7 @@ fn a_batch_that_comes_again_is_known_although_its_client_was_gone_in_between() {
     assert_eq!(reasons(true), stayed);
 }
 
-// Why: a group's members must be found among the clients, although nothing in a fetch says for whom it reads.
+// Why: stock clients must be matched to their groups, although a Fetch request carries no group id.
 #[test]
 fn a_client_reads_for_the_group_that_assigned_it_partitions() {
     let player = Player::open(include_str!("../../../tests/clients/cut-off.txt")).expect("a run that reaches its end");
@@ -495,7 +497,7 @@ fn a_client_reads_for_the_group_that_assigned_it_partitions() {
     assert_eq!(assigned, 1);
 }
 
-// Why: anyone can make a link, and none may break the page.
+// Why: links are untrusted input, and no link may crash the page.
 #[test]
 fn damaged_requests_in_a_recording_are_errors() {
     let request = Outside::Request { connection: 1, call: 1, request: Rc::new(produce(1, &["a=1", "b=2"])) };
@@ -522,8 +524,8 @@ fn damaged_requests_in_a_recording_are_errors() {
     assert!(Command::parse(&format!("{start} {}", URL_SAFE_NO_PAD.encode(deep))).is_err());
 }
 
-// Why: somebody who reads six full partitions wants records of all six. Clients rotate the order in which they ask, and a response has room
-// for the first of them only.
+// Why: a consumer of several partitions with large backlogs must get records from all of them. Clients rotate the order of the partitions
+// in their requests, and a response may have room only for the first.
 #[test]
 fn no_partition_starves_when_a_response_is_full() {
     let mut server = Server::new();
@@ -550,7 +552,7 @@ fn no_partition_starves_when_a_response_is_full() {
     }
 }
 
-// Why: real clients send the time of today. Retention, and whoever looks for the records of an hour, compare it with the cluster's clock.
+// Why: real clients send wall-clock timestamps. Retention and offset lookups by time compare them with the cluster's clock.
 #[test]
 fn the_clocks_of_clients_and_cluster_agree() {
     const START_MS: i64 = 1_766_448_000_000;
@@ -574,13 +576,17 @@ fn the_clocks_of_clients_and_cluster_agree() {
     let log = server.world.brokers.get(&1).and_then(|broker| broker.log(&partition())).expect("a log");
     assert_eq!(log.start_offset(), 0, "the records are new, so they stay");
     assert_eq!(log.first_since(0, now_ms + 1 - ahead_ms), Some((1, now_ms + 1 - ahead_ms)));
-    assert_eq!(log.youngest(log.end_offset()), Some((2, now_ms + 2 - ahead_ms, log.latest_epoch())), "as Kafka's tools ask for it");
+    assert_eq!(
+        log.youngest(log.end_offset()),
+        Some((2, now_ms + 2 - ahead_ms, log.latest_epoch())),
+        "the max-timestamp lookup of Kafka's tools"
+    );
     let (_, rest) = log.batches(0, 1).next().and_then(|batch| batch.to_bytes(ahead_ms)).expect("the bytes");
     assert_eq!(rest, sent[16..], "the client's timestamps are untouched");
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
 }
 
-// Why: a long run has to fit into a file that somebody attaches to a mail, and open on the page. Nothing there needs the records' bytes.
+// Why: the recording of a long run must be small enough to email and to open on the page. Replaying it doesn't need the records' bytes.
 #[test]
 fn a_million_records_take_less_than_100_kb() {
     const RECORDS: i64 = 3_400;
@@ -609,14 +615,14 @@ fn a_million_records_take_less_than_100_kb() {
     assert_eq!(server.replay().state_hash(), server.world.state_hash());
 }
 
-// Why: a run with stock clients is opened on the page and gone through there. It must be the run that took place, even if a server has forgotten how
-// it began.
+// Why: users open runs with stock clients on the page and step through them. The replay must equal the original run, even if the server has
+// discarded the beginning of the recording.
 #[test]
 fn random_clients_and_faults_replay_to_the_byte() {
     for seed in 0..12 {
         let mut rng = Rng::stream(seed, "outside");
         let mut server = Server::new();
-        // The calls of each connection that have no answer yet.
+        // The pending requests of each connection.
         let mut open: BTreeMap<u64, Vec<i32>> = BTreeMap::new();
         let (mut connections, mut answered) = (0, 0);
         for call in 0..400 {

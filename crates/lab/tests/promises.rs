@@ -1,4 +1,5 @@
-//! What a run is to keep. People let their builds fail by this, so a promise must break when it is broken, and only then.
+//! Tests promises, the guarantees that a run is checked against. Users fail their builds on them, so a promise must be reported as broken
+//! exactly when it is violated.
 
 use crate::stock_clients::{Server, batch, fetch, produce, produce_to, seal};
 use kafka_lab::kafka::protocol::Request;
@@ -8,12 +9,12 @@ use kafka_lab::sim::{MILLISECOND, SECOND};
 use kafka_lab::world::account::Client;
 use kafka_lab::world::promise::Verdict;
 
-/// Runs a scenario, and judges the promises in it.
+/// Runs a scenario and evaluates its promises.
 fn review(scenario: &str) -> Review {
     Player::open(scenario).unwrap_or_else(|error| panic!("{error}\n{scenario}")).lab.review()
 }
 
-/// The verdict on a promise that the run was given at its start.
+/// Runs `scenario` with `promise` inserted after its `cluster` line, and returns the verdict.
 fn judged(promise: &str, scenario: &str) -> Verdict {
     let (cluster, rest) = scenario.split_once('\n').expect("a cluster");
     let mut verdicts = review(&format!("{cluster}\npromise {promise}\n{rest}")).verdicts;
@@ -23,7 +24,7 @@ fn judged(promise: &str, scenario: &str) -> Verdict {
 
 #[test]
 fn acknowledged_records_that_are_lost_break_a_promise() {
-    // Why: this is the promise that most people make without knowing it, and `acks=1` breaks it.
+    // Why: most users assume this guarantee without realizing it, and `acks=1` breaks it.
     let scenario = |acks: &str| {
         format!(
             "cluster brokers=3 seed=5 broker.session.timeout.ms=3000\ntopic orders replicas=1,2,3 min.insync.replicas=2
@@ -41,7 +42,7 @@ fn acknowledged_records_that_are_lost_break_a_promise() {
 
 #[test]
 fn a_record_that_is_stored_twice_breaks_a_promise() {
-    // Why: a producer that got no answer sends again, and only an idempotent one is recognised.
+    // Why: a producer that gets no response retries, and the broker detects the duplicate only if the producer is idempotent.
     let scenario = |idempotence: &str| {
         format!(
             "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3
@@ -58,7 +59,8 @@ fn a_record_that_is_stored_twice_breaks_a_promise() {
 
 #[test]
 fn the_order_of_a_key_is_followed() {
-    // Why: a leader that has just been elected refuses the first of several requests in flight, takes the second, and gets the first again.
+    // Why: a newly elected leader can reject the first of several in-flight requests, accept the second, and then accept the retry of the
+    // first.
     let scenario = |in_flight: u32| {
         format!(
             "cluster brokers=3\ntopic logs replicas=3,1,2\nproducer p1 linger.ms=0 enable.idempotence=false max.in.flight.requests.per.connection={in_flight}
@@ -74,7 +76,7 @@ fn the_order_of_a_key_is_followed() {
 
 #[test]
 fn a_record_that_is_given_up_before_a_later_one_leaves_a_hole() {
-    // Why: "paid" without "created" is in order, and wrong all the same. But a record that timed out may be stored after all.
+    // Why: "paid" without "created" is not reordered, but still wrong. However, a record that timed out may have been stored anyway.
     let scenario = |fault: &str, key: &str, apart: &str| {
         format!(
             "cluster brokers=1\ntopic orders replicas=1\nproducer p1 linger.ms=0 enable.idempotence=false retries=0 max.in.flight.requests.per.connection=1
@@ -87,13 +89,14 @@ fn a_record_that_is_given_up_before_a_later_one_leaves_a_hole() {
     assert!(!broken.is_kept && broken.has_holes && broken.fact().is_some(), "{broken:?}");
     assert_eq!((broken.records, broken.worst.map(|worst| worst.offset)), (1, Some(1)));
     assert!(judged("key-order", &scenario(refused, "lemon", "10ms")).is_kept, "it is another key");
-    assert!(judged("key-order", &scenario(refused, "apple", "1s")).is_kept, "the application knew");
+    assert!(judged("key-order", &scenario(refused, "apple", "1s")).is_kept, "the failure was reported before the next send");
     assert!(judged("key-order", &scenario("lose response", "apple", "10ms")).is_kept, "it was stored");
 }
 
 #[test]
 fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
-    // Why: a consumer has acted on it, and whoever reads the topic again comes to another result. It takes no ack for that.
+    // Why: a consumer has already acted on the record, so a later read of the topic gives a different result. This can happen even without
+    // an ack.
     let scenario = |unclean: bool| {
         format!(
             "cluster brokers=2 broker.session.timeout.ms=3000\ntopic orders replicas=1,2 unclean.leader.election.enable={unclean}
@@ -108,7 +111,7 @@ fn a_record_that_is_lost_after_it_was_read_breaks_a_promise() {
 
 #[test]
 fn records_have_to_be_read_in_time() {
-    // Why: a consumer that is cut off keeps its partitions until its session ends, and whoever waits for the records sees that first.
+    // Why: a consumer that is cut off keeps its partitions until its session expires, and the first symptom is that records are read late.
     let scenario = "cluster brokers=3 seed=5\ntopic orders partitions=2 replication=3\nproducer p1\nconsumer c1 topics=orders group=g
          consumer c2 topics=orders group=g\nwait 8s\nrate p1 orders 5/s key=a,b,c,d\nwait 5s\ncut 1 c2\ncut 2 c2\ncut 3 c2\nwait 70s\n";
     let broken = judged("read-within 20s", scenario);
@@ -117,10 +120,10 @@ fn records_have_to_be_read_in_time() {
     assert_eq!(worst.reader, Some(Client::Group("g".into())));
     assert!(worst.from < worst.at() && worst.at() < worst.to, "while it waits");
     assert!(judged("read-within 60s", scenario).is_kept);
-    // Nobody has read what is still there in the end.
+    // Records that are still unread at the end of the run count as late.
     let frozen = scenario.replace("wait 70s\n", "freeze c1\nfreeze c2\nwait 30s\n");
     assert!(!judged("read-within 20s", &frozen).is_kept);
-    // Whoever has read everything and leaves wants nothing more.
+    // A group that has read everything and then closes is not expected to read later records.
     let closed =
         scenario.replace("cut 1 c2\ncut 2 c2\ncut 3 c2\n", "rate p1 off\nwait 2s\nclose c1\nclose c2\nwait 1s\nrate p1 orders 5/s\n");
     assert!(judged("read-within 20s", &closed).is_kept);
@@ -134,24 +137,24 @@ fn partitions_have_to_be_back_in_time() {
     // The controller notices after nine seconds.
     assert!(!broken.is_kept && (15..30).contains(&(worst.lasts() / SECOND)), "{broken:?}");
     assert!(judged("online-within 30s", scenario).is_kept);
-    assert!(!judged("online-within 10s", &scenario.replace("start 1\n", "")).is_kept, "it has none in the end");
+    assert!(!judged("online-within 10s", &scenario.replace("start 1\n", "")).is_kept, "the partition still has no leader at the end");
 }
 
 #[test]
 fn work_that_is_done_twice_breaks_a_promise() {
-    // Why: whoever dies before a commit leaves its work to be done again.
+    // Why: if a consumer dies before it commits, the next consumer processes its records again.
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3\nproducer p1
          consumer c1 topics=orders group=g session.timeout.ms=6000 heartbeat.interval.ms=1000 auto.commit.interval.ms=60000
          wait 8s\nproduce p1 orders value=a count=3\nwait 1s\nkill c1\nconsumer c2 topics=orders group=g auto.offset.reset=earliest\nwait 20s";
     let broken = judged("read-once", scenario);
-    let again = broken.again.clone().expect("what was read again");
+    let again = broken.again.clone().expect("the records that were read again");
     assert_eq!((broken.is_kept, broken.records, again.first, again.last), (false, 3, 0, 2), "{broken:?}");
     assert!(judged("read-once", &scenario.replace("kill c1", "commit c1\nclose c1")).is_kept);
 }
 
 #[test]
 fn a_promise_can_be_any_answer() {
-    // Why: what matters to one application alone can be said in the language of scenarios.
+    // Why: users must be able to express application-specific guarantees in the scenario language.
     let scenario = "cluster brokers=3 seed=5\ntopic orders replicas=1,2,3/2,3,1\nwait 1s";
     let promise = r#"describe topic orders answer="orders-0 leader=1 * isr=1,2,3\norders-1 * isr=1,2,3""#;
     assert!(judged(promise, scenario).is_kept);
@@ -167,7 +170,7 @@ fn a_run_without_promises_has_the_usual_ones() {
     assert!(review.is_passed());
 }
 
-/// A request with records that are created so many milliseconds from now.
+/// Builds a Produce request whose records have a timestamp `milliseconds` after the current time.
 fn at(server: &Server, records: &[&str], milliseconds: i64) -> Request {
     let mut sent = batch(records);
     let created = (server.world.now / MILLISECOND + milliseconds).to_be_bytes();
@@ -179,11 +182,12 @@ fn at(server: &Server, records: &[&str], milliseconds: i64) -> Request {
 
 #[test]
 fn what_stock_clients_send_again_is_found_in_the_log() {
-    // Why: nothing in a batch says that it comes again, and a recording has no records to compare. The headers have to do.
+    // Why: a batch has no retry flag, and a recording has no record bytes to compare, so duplicates must be detected from the batch
+    // headers.
     let mut server = Server::new();
     server.connect(1, "checkout", 1);
     let (first, second, third) = (at(&server, &["a=1"], 0), at(&server, &["a=2"], 1), at(&server, &["b=3"], 2));
-    // The answers are lost with the connection, and the first batch comes again.
+    // The responses are lost with the connection, and the client retries the first batch.
     server.give("cut 1 -> checkout");
     server.request(1, 1, first.clone());
     server.request(1, 2, second);
@@ -201,12 +205,13 @@ fn what_stock_clients_send_again_is_found_in_the_log() {
     let broken: Vec<String> =
         review.verdicts.iter().filter(|verdict| !verdict.is_kept).map(|verdict| verdict.promise.to_string()).collect();
     assert_eq!(broken, ["promise stored-once"]);
-    assert_eq!(review.report.all(|tally| tally.acknowledged), 2, "nobody got an ack for the others");
+    assert_eq!(review.report.all(|tally| tally.acknowledged), 2, "the other records were never acknowledged");
 }
 
 #[test]
 fn what_stock_clients_send_again_behind_later_records_breaks_the_order() {
-    // Why: with several requests in flight, the first can fail and the second not. If both are about the same order, it is shipped before it is paid.
+    // Why: with several requests in flight, the first can fail while the second succeeds. If both have the same key, "shipped" is stored
+    // before "paid".
     let run = |later: &str| {
         let mut server = Server::new();
         server.connect(1, "checkout", 1);
@@ -226,7 +231,7 @@ fn what_stock_clients_send_again_behind_later_records_breaks_the_order() {
 
 #[test]
 fn two_batches_of_the_same_millisecond_are_two_batches() {
-    // Why: under load, a client without idempotence sends many equal batches at once, and nothing has failed.
+    // Why: under load, a client without idempotence sends many identical batches at once without any of them being a retry.
     let mut server = Server::new();
     server.connect(1, "load", 1);
     for call in 0..20 {
@@ -238,7 +243,7 @@ fn two_batches_of_the_same_millisecond_are_two_batches() {
 
 #[test]
 fn a_group_from_outside_that_reads_nothing_is_found_out() {
-    // Why: a worker that hangs before its first record is what people test for, and it never says anything.
+    // Why: users test for a worker that hangs before its first record, and such a worker reports no error itself.
     let mut server = Server::new();
     server.give("promise read-within 5s");
     server.connect(1, "worker", 1);

@@ -1,6 +1,7 @@
-//! The controllers' quorum from the inside: who leads, in which epoch, with which log.
+//! Tests the internal state of the controller quorum: its leader, its epoch and its log.
 //!
-//! Recordings can't show this. Brokers see the same whoever leads, so a wrong election would surface only as a rare lost decision.
+//! Recordings can't check this state. Brokers see the same metadata whichever controller leads, so a wrong election would surface only
+//! rarely, as a lost metadata change.
 
 use kafka_lab::kafka::controller::quorum::QuorumRole;
 use kafka_lab::kafka::fact::Fact;
@@ -89,7 +90,7 @@ fn a_returning_voter_does_not_disrupt_the_leader() {
     }
 }
 
-// An isolated leader can't commit what it writes, and truncates it when it hears of its successor.
+// An isolated leader can't commit its writes, and truncates them when it learns of its successor.
 #[test]
 fn an_isolated_leaders_decisions_take_no_effect() {
     let mut dropped = 0;
@@ -101,17 +102,17 @@ fn an_isolated_leaders_decisions_take_no_effect() {
         assert!(run.active() != zombie && run.epoch() > epoch);
         run.give("kill 1");
         run.give("wait 10s");
-        // When it resumes, all sessions have expired for it, so it fences brokers until it hears of the new leader.
+        // When the old leader resumes, all broker sessions look expired to it, so it fences brokers until it learns of the new leader.
         run.give(&format!("resume {zombie}"));
         run.give("wait 10s");
         run.assert_agreed();
         assert_eq!(run.give("describe brokers"), ["1 fenced", "2 active", "3 active"]);
         dropped += run.facts.iter().filter(|e| matches!(e.fact, Fact::MetadataTruncated { .. })).count();
     }
-    assert!(dropped > 0, "at least one of them must have written something");
+    assert!(dropped > 0, "at least one old leader must have written records that were truncated");
 }
 
-// `KafkaRaftClient` resigns when it has not heard from a majority, so that brokers look for another leader.
+// `KafkaRaftClient` resigns when a majority of the voters stops fetching, so that brokers look for another leader.
 #[test]
 fn a_leader_without_followers_resigns() {
     let mut run = Run::new(3);
@@ -129,7 +130,7 @@ fn a_leader_without_followers_resigns() {
     }
 }
 
-// It sends EndQuorumEpoch, so the others don't have to wait for a timeout.
+// A leader that shuts down cleanly sends EndQuorumEpoch, so the other voters don't have to wait for a timeout.
 #[test]
 fn a_stopped_leader_is_replaced_quickly() {
     for seed in 1..6 {
@@ -147,7 +148,7 @@ fn a_stopped_leader_is_replaced_quickly() {
     }
 }
 
-// A leader must know everything that was committed. A voter that lags may vote, but must not win.
+// A leader must have every committed record. A voter that lags may vote, but must not win.
 #[test]
 fn a_voter_that_lags_is_not_elected() {
     let mut run = Run::new(4);
@@ -161,7 +162,7 @@ fn a_voter_that_lags_is_not_elected() {
     assert_eq!(run.give("describe topic u"), ["u-0 leader=1 leaderEpoch=0 partitionEpoch=0 replicas=1,2,3 isr=1,2,3"]);
 }
 
-// `initial.broker.registration.timeout.ms`
+// A broker shuts down if it can't register within `initial.broker.registration.timeout.ms`.
 #[test]
 fn a_broker_that_cannot_register_shuts_down() {
     let mut run = Run::new(2);

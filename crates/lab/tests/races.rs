@@ -1,15 +1,16 @@
-//! Faults in quick succession end differently from run to run, on real clusters as here. What was seen there must be possible here.
+//! Tests that every outcome of a race recorded on a real cluster can also occur in the simulation. Faults in quick succession end
+//! differently from run to run.
 
 use kafka_lab::lab::runner;
 use kafka_lab::sim::rng::Rng;
 use std::path::PathBuf;
 
-/// How many runs an outcome may need.
+/// The maximum number of seeds tried to reproduce all outcomes of one race.
 const RUNS: u64 = 200;
-/// The pauses before a command, in milliseconds: giving one takes time on a real cluster.
+/// The possible pauses between commands, in milliseconds. On a real cluster, running a command takes time.
 const PAUSES: &[u64] = &[2, 5, 10, 20, 40, 80, 150];
 
-/// The scenario with uneven pauses.
+/// Returns the scenario with `uneven=on` and a random pause after each send and each fault.
 fn uneven(scenario: &str, seed: u64) -> String {
     let mut rng = Rng::stream(seed, "races");
     let mut text = String::new();
@@ -23,12 +24,12 @@ fn uneven(scenario: &str, seed: u64) -> String {
     text
 }
 
-/// Who leads, who is in sync, and what every log holds.
+/// Returns the output from the last `describe topic` on: the leaders, the ISRs and the contents of every log.
 fn end(text: &str) -> &str {
     text[text.rfind("describe topic").expect("a description at the end")..].trim()
 }
 
-/// Why: an explorer of failures that never shows what really happened teaches that it can't happen.
+/// Why: a simulator that never produces a real outcome teaches its users that the outcome is impossible.
 #[test]
 fn races_can_end_as_on_real_clusters() {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/kafka/races");

@@ -1,4 +1,4 @@
-//! What takes several commands, given as the page gives them.
+//! Tests routines: operations of several commands, such as a rolling restart, applied as the page applies them.
 
 use kafka_lab::kafka::config::Configs;
 use kafka_lab::lab::link;
@@ -7,7 +7,7 @@ use kafka_lab::lab::routine::Routine;
 use kafka_lab::sim::{NodeId, SECOND};
 use kafka_lab::world::World;
 
-/// Gives all commands, each in its turn, and looks at the world after each step.
+/// Applies the routine's commands one after another, and calls `look` after each step. Returns the commands as text.
 fn give(player: &mut Player, mut routine: Routine, mut look: impl FnMut(&World)) -> Vec<String> {
     let mut given = Vec::new();
     while let Some(command) = routine.next(player.lab.world()) {
@@ -27,7 +27,7 @@ fn run(scenario: &str) -> Player {
 
 #[test]
 fn a_rolling_restart_never_has_two_brokers_out_of_sync() {
-    // Why: with min.insync.replicas=2 of 3, a broker that stops before the last one has caught up refuses everybody's writes.
+    // Why: with min.insync.replicas=2 and 3 replicas, stopping a broker before the previous one has caught up makes acks=all writes fail.
     let mut player = run(
         "cluster brokers=3\ntopic orders partitions=3 replication=3 min.insync.replicas=2\nproducer p1\nrate p1 orders 50/s\nwait 5s\n",
     );
@@ -44,7 +44,7 @@ fn a_rolling_restart_never_has_two_brokers_out_of_sync() {
 
 #[test]
 fn a_static_configuration_restarts_its_broker_alone() {
-    // Why: a new rack for one broker once restarted the whole cluster and moved every broker there.
+    // Why: changing the rack of one broker once restarted the whole cluster and moved every broker to that rack.
     let mut player = run("cluster brokers=3\ntopic orders partitions=3 replication=3\nwait 5s\n");
     let configs: Configs = vec![("broker.rack".into(), "b".into())];
     let given = give(&mut player, Routine::restart(2, &configs), |_| {});
@@ -56,7 +56,7 @@ fn a_static_configuration_restarts_its_broker_alone() {
 
 #[test]
 fn a_rack_that_fails_comes_back() {
-    // Why: "this rack, for two minutes" promises both, whoever opens a link to the run in the meantime.
+    // Why: "fail this rack for two minutes" includes the recovery, which must also happen in a link that is created during the outage.
     let mut player = run("cluster brokers=6 racks=a,b,c\ntopic orders partitions=6 replication=3\nwait 5s\n");
     let routine = Routine::rack_outage(player.lab.world(), "b", 120 * SECOND);
     let given = give(&mut player, routine, |_| {});

@@ -1,4 +1,4 @@
-//! Rules of the core that the recorded facts don't cover.
+//! Tests the rules of the core that the facts recorded from Kafka's classes don't cover.
 
 use kafka_lab::kafka::clients::consumer::assignor::{Assignment, Assignor, Subscriber, Topics, sticky};
 use kafka_lab::kafka::clients::producer::partitioner::available_order;
@@ -265,8 +265,8 @@ fn every_assignor_gives_each_partition_once_and_becomes_stable() {
     }
 }
 
-/// With two of three replicas dead, versions differ in whether the leader epoch rises as the ISR shrinks, whether the high watermark
-/// stays below `min.insync.replicas`, and whether there is an ELR.
+/// With two of three replicas dead, Kafka versions differ in whether an ISR shrink bumps the leader epoch, whether the high watermark
+/// advances while the ISR is below `min.insync.replicas`, and whether there is an ELR.
 #[test]
 fn profiles_differ_as_kafkas_versions_did() {
     for (profile, leader_epoch, high_watermark, elr) in [
@@ -292,7 +292,8 @@ fn profiles_differ_as_kafkas_versions_did() {
 
 #[test]
 fn an_empty_key_is_none_to_librdkafkas_default() {
-    // Why: whoever moves such a producer to Java finds all these records in one partition, and must see that it wasn't so before.
+    // Why: Java's partitioner sends all records with an empty key to one partition. A user who migrates a producer must see that librdkafka
+    // spread them.
     let partitions = |partitioner: &str, key: &str| {
         let produce = format!("wait 1s\nproduce p1 t {key} value=x\n").repeat(6);
         let outcome = runner::run(&format!(
@@ -303,7 +304,7 @@ fn an_empty_key_is_none_to_librdkafkas_default() {
     };
     assert_eq!(partitions("consistent_random", "key=\"\""), partitions("consistent_random", ""));
     assert_ne!(partitions("consistent_random", "key=\"\""), BTreeSet::from(["t-0".to_owned()]));
-    assert_eq!(partitions("murmur2_random", "key=\"\"").len(), 1, "to the others it is a key");
+    assert_eq!(partitions("murmur2_random", "key=\"\"").len(), 1, "other partitioners hash an empty key");
 }
 
 #[test]

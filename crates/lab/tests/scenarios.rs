@@ -1,20 +1,23 @@
-//! Runs recorded scenarios: the simulator must give the answers of real Kafka clusters. `SCENARIO_DIR` selects another folder.
+//! Runs recorded scenarios and checks that the simulator gives the same output as real Kafka clusters. `SCENARIO_DIR` selects another
+//! folder.
 
-use kafka_lab::world::error::{ScenarioError};
 use kafka_lab::lab::runner::{self, Runner, Target};
 use kafka_lab::sim::Micros;
 use kafka_lab::world::World;
 use kafka_lab::world::apply::{CommandId, Refusal};
 use kafka_lab::world::check::Checker;
 use kafka_lab::world::command::Command;
+use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::script::{Script, answer_matches};
 use std::path::PathBuf;
 
-/// The scenarios with answers of real clusters.
+/// Returns the paths of the scenarios whose expected output was recorded on real clusters.
 fn recorded() -> Vec<PathBuf> {
     let folders = match std::env::var_os("SCENARIO_DIR") {
         Some(folder) => vec![PathBuf::from(folder)],
-        None => ["../../tests/kafka/scenarios", "../../tests/kafka/ours"].map(|f| PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(f)).to_vec(),
+        None => {
+            ["../../tests/kafka/scenarios", "../../tests/kafka/ours"].map(|f| PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(f)).to_vec()
+        }
     };
     let mut files = Vec::new();
     for folder in folders {
@@ -58,7 +61,7 @@ impl Target for Checked {
     }
 }
 
-/// Describes the first difference, or the invariant that broke; `None` if every answer matches.
+/// Runs a scenario. Describes the first mismatch in its output or the first violated invariant, or returns `None` if there is neither.
 fn differs(text: &str) -> Option<String> {
     let script = match Script::parse(text) {
         Ok(script) => script,
@@ -74,7 +77,7 @@ fn differs(text: &str) -> Option<String> {
             return Some(format!("line {}: {}\n  expected\n{}  found\n{}", step.line_no, step.command, show(&expected), show(answer)));
         }
     }
-    // With the truncation of earlier versions, logs do diverge.
+    // With the truncation rules of earlier Kafka versions, logs are expected to diverge, so violations are ignored.
     let broken = runner.target.broken.filter(|_| !text.contains(" truncate="));
     stopped.map(|error| format!("{error}")).or(broken)
 }
@@ -98,7 +101,7 @@ fn recorded_scenarios_hold() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The lesson is the page's main task written down, and each trap covers something that simple simulators get wrong.
+/// The lesson scenario covers the page's main use case, and each trap scenario covers a behaviour that simple simulators get wrong.
 #[test]
 fn own_scenarios_hold() {
     for folder in ["tests/lessons", "../../tests/kafka/traps"] {
@@ -113,7 +116,8 @@ fn own_scenarios_hold() {
     }
 }
 
-/// Any of three controllers may be the active one, and a real cluster's answers don't depend on which. So the answers must hold for any seed.
+/// Any of three controllers may be the active one, and a real cluster's output doesn't depend on which. So the output must match for any
+/// seed.
 #[test]
 fn quorum_scenarios_hold_whichever_controller_is_active() {
     for file in recorded() {

@@ -1,18 +1,18 @@
-//! A scenario file is read, run and printed with its answers, and the rest of it stays as written.
+//! Tests parsing, running and printing scenario files. Printing updates the command output and leaves the rest of the file unchanged.
 
-use kafka_lab::world::error::ScenarioError;
 use kafka_lab::kafka::record::is_internal;
 use kafka_lab::lab::draft::{Draft, DraftTopic};
 use kafka_lab::lab::player::Player;
 use kafka_lab::lab::runner::run_within;
 use kafka_lab::world::command::When;
+use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::script::{Script, answer_matches};
 
 fn lines(text: &[&str]) -> Vec<String> {
     text.iter().map(|line| (*line).to_owned()).collect()
 }
 
-// Recorded answers have a `*` where two runs of a real cluster differ.
+// Recorded output has a `*` where two runs of a real cluster differ.
 #[test]
 fn a_star_stands_for_any_text_within_a_line() {
     let matches = |expected: &str, actual: &str| answer_matches(&lines(&[expected]), &lines(&[actual]));
@@ -26,7 +26,7 @@ fn a_star_stands_for_any_text_within_a_line() {
     assert!(!answer_matches(&lines(&["*"]), &lines(&["a", "b"])));
 }
 
-// `cargo xtask record` and `kafka-playground run` print new answers; everything else must stay as written.
+// `cargo xtask record` and `kafka-playground run` print new command output; everything else must stay as written.
 #[test]
 fn prints_new_answers_into_the_same_layout() {
     let text = "# Why.\ncluster brokers=1\n\ntopic t  partitions=1 # one\ndescribe brokers\n----\n1 fenced\n\nwait 1s";
@@ -43,7 +43,7 @@ fn prints_new_answers_into_the_same_layout() {
     );
 }
 
-// An explicit empty answer is checked, so printing must keep it.
+// An explicitly empty expected output is checked too, so printing must keep it.
 #[test]
 fn an_empty_answer_is_kept() {
     let text = "heal\n----\n\nwait 1s\n";
@@ -52,7 +52,7 @@ fn an_empty_answer_is_kept() {
     assert_eq!(script.print(&script.expected()), text);
 }
 
-// A misplaced separator must not turn the next command into an answer.
+// A misplaced separator must be an error, and must not turn the next command into expected output.
 #[test]
 fn says_which_line_cannot_be_read() {
     let error = Script::parse("cluster brokers=1\nproducre p1\n").expect_err("a typo");
@@ -61,7 +61,7 @@ fn says_which_line_cannot_be_read() {
     assert_eq!(line, 1);
 }
 
-// A run is saved and linked in this form.
+// Saved runs and links use this syntax, in which `@` gives the instant of a command.
 #[test]
 fn a_command_may_have_an_instant() {
     let text = "cluster brokers=1\n@9.427123+2 kill 1\n@9.5\n# later\nstart 1\n@12 # the end\n";
@@ -81,7 +81,7 @@ fn a_command_may_have_an_instant() {
     }
 }
 
-// The page runs scenarios on its only thread: one that never ended would hang the tab.
+// The page runs scenarios on its only thread, so an endless scenario would hang the tab.
 #[test]
 fn a_run_without_an_end_is_stopped() {
     let outcome = run_within(10_000, "cluster brokers=1\nwait 1s\nwait 999999999s\n");
@@ -92,7 +92,7 @@ fn a_run_without_an_end_is_stopped() {
 
 #[test]
 fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
-    // Why: whoever fills in a form can't know which numbers go together, and has no line to correct.
+    // Why: a user who fills in the form can't know which numbers are compatible, and has no scenario text to correct.
     let topic = |name: &str| DraftTopic { name: name.into(), partitions: 3, replication: 5 };
     let drafts = [
         Draft::default(),
@@ -109,7 +109,7 @@ fn every_form_for_a_new_cluster_makes_a_scenario_that_runs() {
 
 #[test]
 fn a_typed_cluster_takes_the_place_of_the_one_before() {
-    // Why: the console, scripts and pasted text read lines here, and all must give the same answer.
+    // Why: the console, scripts and pasted text all go through `Player::line`, and must behave the same.
     let mut player = Player::open("cluster brokers=3\ntopic orders partitions=1\n").expect("a scenario");
     player.line("# two brokers\ncluster brokers=2\ntopic small partitions=1\n").expect("a cluster");
     assert_eq!(player.lab.world().brokers.len(), 2);

@@ -1,4 +1,4 @@
-//! Exporting a run: each block does on a real cluster what the command did here, or says that nothing does.
+//! Tests exporting a run as shell scripts: each block either reproduces its command on a real cluster, or notes that no script can.
 
 use kafka_lab::world::command::Command;
 use kafka_lab::world::grammar::COMMANDS;
@@ -47,7 +47,8 @@ fn scripts_use_kafkas_options() {
     }
 }
 
-// The producer's configuration decides what happens to its records, so it must be included. Keys and tombstones must stay as they are.
+// The script must include the producer's configuration, which determines how its records are handled. Keys and tombstones must be
+// preserved.
 #[test]
 fn a_record_keeps_its_key_value_and_configuration() {
     let (text, _) = last(&["producer p1 acks=1", "produce p1 orders key=apple value=1"]);
@@ -80,7 +81,7 @@ fn commands_without_a_script_say_so() {
     assert!(blocks(&["wait 5s", "producer p1", "await p1", "read c1"]).is_empty());
 }
 
-// A new command must be added here.
+// When you add a command to the language, add an example of it to `tried`.
 #[test]
 fn every_command_has_a_block() {
     let silent = ["world", "wait", "await", "read", "producer", "outside"];

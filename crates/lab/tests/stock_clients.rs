@@ -12,16 +12,16 @@ use kafka_lab::world::store::pack;
 use kafka_lab::world::{Reply, World};
 use std::rc::Rc;
 
-/// A server as stock clients see it: what they do goes in at once, and what they are told is kept.
+/// A test double for the server that stock clients connect to. Applies their requests immediately and collects the replies.
 pub(crate) struct Server {
     pub(crate) world: World,
-    /// The run as a scenario.
+    /// The run so far, as scenario text.
     pub(crate) recording: String,
     pub(crate) replies: Vec<Reply>,
 }
 
 impl Server {
-    /// A cluster with a topic, whose partition 0 broker 1 leads.
+    /// Creates a cluster with the topic `orders`, in which broker 1 leads partition 0.
     pub(crate) fn new() -> Server {
         Server::with("cluster brokers=3 seed=5")
     }
@@ -37,12 +37,12 @@ impl Server {
 
     pub(crate) fn apply(&mut self, command: Command) {
         self.recording += &format!("{} {}\n", self.world.when(), self.world.recorded(&command));
-        self.world.apply(&command).expect("a command that makes sense");
+        self.world.apply(&command).expect("a valid command");
         self.replies.extend(self.world.take_replies());
     }
 
     pub(crate) fn give(&mut self, line: &str) {
-        self.apply(Command::parse(line).expect("a line that reads"));
+        self.apply(Command::parse(line).expect("a line that parses"));
     }
 
     pub(crate) fn connect(&mut self, connection: u64, client: &str, broker: i32) {
@@ -66,7 +66,8 @@ impl Server {
         self.world.idle_to(until);
     }
 
-    /// What the clients were told since the last call: `7:1` for an answer to call 1 on connection 7, `7:closed` for its end.
+    /// Takes the replies since the last call, as text: `7:1` is a response to request 1 on connection 7, and `7:closed` is the closing of
+    /// connection 7.
     pub(crate) fn told(&mut self) -> String {
         let one = |reply: Reply| match reply {
             Reply::Response { connection, call, .. } => format!("{connection}:{call}"),
@@ -75,18 +76,18 @@ impl Server {
         self.replies.drain(..).map(one).collect::<Vec<_>>().join(" ")
     }
 
-    /// The run as somebody opens it who got the recording.
+    /// Opens the recording in a `Lab`, as a recipient of the recording would.
     pub(crate) fn opened(&self) -> Lab {
         Player::open(&format!("{}{}\n", self.recording, self.world.when())).expect("a run that reaches its end").lab
     }
 
-    /// Forgets what was before: the recording begins with the present world.
+    /// Discards the history, so that the recording begins with a snapshot of the current world.
     pub(crate) fn forget(&mut self) {
         self.world.drain_facts();
         self.recording = format!("world {}\n", pack(&self.world.store()));
     }
 
-    /// The world that the recording leads to.
+    /// Replays the recording and returns the resulting world.
     pub(crate) fn replay(&self) -> World {
         let mut outcome = run(&format!("{}{}\n", self.recording, self.world.when()));
         assert_eq!(outcome.stopped, None);
@@ -99,18 +100,18 @@ pub(crate) fn partition() -> TopicPartition {
     TopicPartition::new(&"orders".into(), 0)
 }
 
-/// A batch as a stock client sends it, `key=value` each.
+/// Encodes a record batch as a stock client sends it. Each record is given as `key=value`, or as a value alone.
 pub(crate) fn batch(records: &[&str]) -> Vec<u8> {
     let text = |text: &str| Some(text.into()).filter(|text: &Rc<str>| !text.is_empty());
     let record = |(record, timestamp_ms): (&&str, i64)| {
         let (key, value) = record.split_once('=').unwrap_or(("", record));
         Record { id: None, key: text(key), value: text(value), timestamp_ms, coordinator: None }
     };
-    let (first, rest) = RecordBatch::new(records.iter().zip(1_000..).map(record)).to_bytes(0).expect("what the simulation has");
+    let (first, rest) = RecordBatch::new(records.iter().zip(1_000..).map(record)).to_bytes(0).expect("a simulated batch can be encoded");
     [&first[..], &rest].concat()
 }
 
-/// The same with its records compressed.
+/// Compresses the records of an encoded batch, and sets its codec attribute.
 pub(crate) fn compressed(mut batch: Vec<u8>, codec: u8, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> Vec<u8> {
     let records = compress(&batch.split_off(HEADER));
     batch.extend(records);
@@ -119,7 +120,7 @@ pub(crate) fn compressed(mut batch: Vec<u8>, codec: u8, compress: impl FnOnce(&[
     batch
 }
 
-/// Sets the length and the checksum.
+/// Updates the length and the checksum of an encoded batch.
 pub(crate) fn seal(batch: &mut [u8]) {
     let length = (batch.len() as i32 - 12).to_be_bytes();
     batch[8..12].copy_from_slice(&length);
@@ -170,7 +171,7 @@ pub(crate) fn fetch_all(server: &Server, topic: &str, partitions: &[i32], offset
     })
 }
 
-/// What `describe log` says of broker 1.
+/// Returns the records that `describe log` prints for broker 1's replica of partition 0.
 pub(crate) fn log(world: &mut World, topic: &str) -> String {
     let command = Command::parse(&format!("describe log {topic}-0")).expect("a command");
     let id = world.apply(&command).expect("an answer");

@@ -1,19 +1,19 @@
-//! A run can begin with a stored world: a server that runs for days keeps only its last minutes.
+//! Tests runs that begin with a stored world, which lets a long-running server keep only its last minutes of history.
 
-use kafka_lab::world::error::ScenarioError;
-use kafka_lab::world::error::{LineError};
 use kafka_lab::lab::player::Player;
-use kafka_lab::lab::runner::{run};
+use kafka_lab::lab::runner::run;
 use kafka_lab::lab::storm::Storm;
 use kafka_lab::sim::{EPOCH, NodeId, SECOND};
 use kafka_lab::world::apply::Refusal;
 use kafka_lab::world::command::Command;
+use kafka_lab::world::error::LineError;
+use kafka_lab::world::error::ScenarioError;
 use kafka_lab::world::store::{Unreadable, pack};
 use kafka_lab::world::{World, canon};
 use std::fs;
 use std::path::Path;
 
-/// What `stored.txt` was stored after.
+/// The scenario that produced the world in `stored.txt`.
 const SCENARIO: &str = "\
 cluster brokers=2 start=1766448000000 latency=200us log.dirs=a,b
 topic orders partitions=2 replication=2
@@ -32,7 +32,7 @@ rate p2 orders 5/s key=a,b
 wait 1s
 ";
 
-/// A world that an earlier build of this program has stored.
+/// Reads `stored.txt`, a world that was stored by an earlier build of this program.
 fn stored() -> String {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored.txt");
     fs::read_to_string(file).expect("the file").trim_end().to_owned()
@@ -55,7 +55,7 @@ fn refused(text: &str) -> Refusal {
     }
 }
 
-// Why: whoever opens the last minutes of a run must see what happened, down to the last fact and "why".
+// Why: a user who opens the last minutes of a run must see exactly what happened, including every fact and its cause.
 #[test]
 fn a_stored_world_goes_on_as_the_one_that_it_was() {
     for seed in 0..12 {
@@ -66,7 +66,7 @@ fn a_stored_world_goes_on_as_the_one_that_it_was() {
             world.drain_facts();
             let mut again = read(&text(&world));
             assert_eq!(again.state_hash(), world.state_hash(), "seed {seed}");
-            assert!(again.store() == world.store(), "seed {seed}: all of it comes back");
+            assert!(again.store() == world.store(), "seed {seed}: the whole state is restored");
             for _ in 0..1_000 {
                 world.step();
                 again.step();
@@ -77,7 +77,7 @@ fn a_stored_world_goes_on_as_the_one_that_it_was() {
     }
 }
 
-// Why: the page goes through such a run as through any other, and its links and files hold it.
+// Why: the page must rewind, link and save such a run like any other.
 #[test]
 fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
     let before = run(SCENARIO);
@@ -91,7 +91,7 @@ fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
     player.lab.seek(began + SECOND);
     assert!(player.lab.world().is_up(NodeId(1)));
     player.lab.seek(EPOCH);
-    assert_eq!(player.lab.now(), began, "nothing is known of what was before");
+    assert_eq!(player.lab.now(), began, "there is no history before the stored world");
     player.lab.seek(began + 60 * SECOND);
     assert_eq!(canon::state(player.lab.world()), end);
     let again = Player::open(&player.lab.scenario()).expect("the same run");
@@ -99,7 +99,7 @@ fn a_run_that_begins_with_a_stored_world_can_be_rewound_and_saved() {
     assert_eq!(again.lab.all_facts(), player.lab.all_facts());
 }
 
-// Why: a file that was damaged on its way must say so, and never open as another cluster.
+// Why: a file that was corrupted in transit must be rejected, and must never open as a different cluster.
 #[test]
 fn a_damaged_world_is_refused() {
     let whole = stored();
@@ -113,7 +113,7 @@ fn a_damaged_world_is_refused() {
     assert_eq!(run(&format!("cluster brokers=1\n{whole}")).stopped, Some(LineError::Refused(Refusal::ClusterFirst).at(2)));
 }
 
-// Why: a world that was stored by a program with other types must be refused, and not be read as something else.
+// Why: a world that was stored by a build with different state types must be rejected instead of being misread.
 #[test]
 fn the_version_of_stored_worlds_grows_with_their_types() {
     let mut world = World::new();
@@ -122,5 +122,8 @@ fn the_version_of_stored_worlds_grows_with_their_types() {
         Err(_) => false,
     };
     let new = text(&run(SCENARIO).world);
-    assert!(same, "a type of the state has changed: increase VERSION in crates/lab/src/world/store.rs, then write this into tests/stored.txt:\n{new}");
+    assert!(
+        same,
+        "a type of the state has changed: increase VERSION in crates/lab/src/world/store.rs, then write this into tests/stored.txt:\n{new}"
+    );
 }

@@ -1,10 +1,10 @@
-//! The messages of Kafka's protocol, in every version that Kafka 4.4 speaks.
+//! Kafka's protocol messages, in every version that Kafka 4.4 supports.
 //!
-//! Each message is a plain struct, such as [`MetadataRequest`], with the fields of all versions. `build.rs` writes them from Kafka's own
-//! definitions in `messages/`; to get another API, put its two files there. A field that a version doesn't have is left out when a message
-//! is written, and has its default when one is read. What follows a message in its frame is ignored, because librdkafka sends too much.
+//! Each message is a plain struct, such as [`MetadataRequest`], with the fields of all versions. `build.rs` generates the structs from
+//! Kafka's definitions in `messages/`; to add an API, put its request and response files there. A field that a version lacks is omitted
+//! when encoding and gets its default when decoding. Trailing bytes in a frame are ignored, because librdkafka sends some.
 //!
-//! Strings and records share the memory of the frame they were read from.
+//! Decoded strings and records share the frame's buffer instead of copying it.
 
 #![forbid(unsafe_code)]
 
@@ -17,7 +17,7 @@ pub use value::{Error, Result};
 use std::ops::RangeInclusive;
 use value::{Reader, Value, Writer};
 
-/// What stands before a request.
+/// The header that precedes every request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RequestHeader {
     pub api: ApiKey,
@@ -27,14 +27,17 @@ pub struct RequestHeader {
 }
 
 impl RequestHeader {
-    /// Takes the header from a frame (without the frame's length). The version can be one that isn't supported: Kafka answers an
-    /// ApiVersions request even then, in version 0.
+    /// Decodes the header from a frame without its length prefix, and advances `frame` to the body. An unsupported version is accepted,
+    /// because Kafka still answers such an ApiVersions request, in version 0.
+    ///
+    /// # Errors
+    /// Fails if the API key is unknown or the frame is truncated.
     pub fn decode(frame: &mut Bytes) -> Result<Self> {
         let mut from = Reader::new(std::mem::take(frame));
         let api = i16::decode(&mut from)?;
         let api = ApiKey::new(api).ok_or(Error::UnknownApi(api))?;
         let (version, correlation_id) = (i16::decode(&mut from)?, i32::decode(&mut from)?);
-        // The client's id has a long length in all versions, because brokers read it before they know whether they support the version.
+        // The client id never uses the compact encoding, because brokers read it before they know whether they support the version.
         let client_id = Option::decode(&mut from)?;
         from.flexible = api.is_flexible(version);
         from.skip_tags()?;
@@ -44,12 +47,15 @@ impl RequestHeader {
 }
 
 impl Request {
-    /// Reads what follows the header.
+    /// Decodes the request body that follows `header`.
+    ///
+    /// # Errors
+    /// Fails if the version is unsupported, or if the body is malformed or too large.
     pub fn decode(header: &RequestHeader, body: Bytes) -> Result<Self> {
         Self::decode_body(header.api, &mut Reader::of(header.api, header.version, body)?)
     }
 
-    /// Writes the frame with its length. The header has to name this request's API.
+    /// Encodes the request as a frame, including the length prefix. `header.api` must match this request's API.
     pub fn encode(&self, header: &RequestHeader) -> Vec<u8> {
         frame(header.version, |to| {
             (header.api as i16).encode(to);
@@ -64,7 +70,10 @@ impl Request {
 }
 
 impl Response {
-    /// Reads the response to a request from its frame (without the frame's length).
+    /// Decodes the response to `request` from a frame without its length prefix.
+    ///
+    /// # Errors
+    /// Fails if the version is unsupported, the correlation id does not match, or the frame is malformed or too large.
     pub fn decode(request: &RequestHeader, frame: Bytes) -> Result<Self> {
         let mut from = Reader::of(request.api, request.version, frame)?;
         let correlation_id = i32::decode(&mut from)?;
@@ -77,12 +86,13 @@ impl Response {
         Self::decode_body(request.api, &mut from)
     }
 
-    /// Writes the frame with its length.
+    /// Encodes the response as a frame, including the length prefix.
     pub fn encode(&self, version: i16, correlation_id: i32) -> Vec<u8> {
         frame(version, |to| {
             correlation_id.encode(to);
             to.flexible = self.api().is_flexible(version);
-            // A client that asks for the versions doesn't know yet whether the broker's headers have tagged fields (KIP-511).
+            // An ApiVersions response header has no tagged fields, because the client does not know yet whether the broker supports them
+            // (KIP-511).
             if self.api() != ApiKey::ApiVersions {
                 to.no_tags();
             }
@@ -99,7 +109,7 @@ fn frame(version: i16, content: impl FnOnce(&mut Writer)) -> Vec<u8> {
     to.bytes
 }
 
-/// Each line: an API with its key, its versions, the first flexible one, and its messages.
+/// Defines `ApiKey`, `Request` and `Response`. Each input line has an API's name, key, versions, first flexible version and message types.
 macro_rules! apis {
     ($($api:ident = $key:literal, $versions:expr, $flexible:literal, $request:ident, $response:ident;)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

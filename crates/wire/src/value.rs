@@ -1,6 +1,6 @@
-//! How values stand in a message: numbers in network order, and lengths before what has any.
+//! The wire encoding of values: big-endian numbers, and length-prefixed strings, bytes and arrays.
 //!
-//! A flexible version has short lengths, and tagged fields at the end of each struct (KIP-482).
+//! Flexible versions encode lengths as varints, and have tagged fields at the end of each struct (KIP-482).
 
 pub(crate) use bytes::Bytes;
 pub(crate) use bytestring::ByteString;
@@ -9,18 +9,18 @@ use crate::ApiKey;
 use bytes::{Buf, BufMut, TryGetError};
 use std::fmt;
 
-/// Why a frame can't be read. Kafka closes the connection then.
+/// An error in decoding a frame. Kafka closes the connection on such an error.
 #[derive(Debug, PartialEq)]
 pub enum Error {
     UnknownApi(i16),
     UnsupportedVersion(i16),
-    /// The frame ends before a value does, or before as many as it announces.
+    /// The frame is truncated: a value or a declared length extends past its end.
     Ends(TryGetError),
-    /// The structs that the frame describes would take more than [`MOST_MEMORY`].
+    /// The decoded arrays would use more than 64 MiB of memory.
     TooLarge,
-    /// Null stands where the message's version doesn't allow it.
+    /// A field is null, but is not nullable in this version.
     Null,
-    /// The response answers another request.
+    /// The response's correlation id, given here, differs from the request's.
     Correlation(i32),
 }
 
@@ -29,10 +29,10 @@ impl fmt::Display for Error {
         match self {
             Error::UnknownApi(key) => write!(f, "the API key {key} is unknown"),
             Error::UnsupportedVersion(version) => write!(f, "version {version} is not supported"),
-            Error::Ends(TryGetError { requested, available }) => write!(f, "{requested} bytes are announced and {available} are left"),
+            Error::Ends(TryGetError { requested, available }) => write!(f, "found {available} remaining bytes, expected {requested}"),
             Error::TooLarge => write!(f, "a list has too many elements"),
-            Error::Null => write!(f, "null stands where a value is needed"),
-            Error::Correlation(id) => write!(f, "the response has the correlation id {id} of another request"),
+            Error::Null => write!(f, "found null, expected a value"),
+            Error::Correlation(id) => write!(f, "the response's correlation id {id} does not match the request"),
         }
     }
 }
@@ -41,12 +41,13 @@ impl std::error::Error for Error {}
 
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// An element can be a single byte in a frame and a hundred in memory. No client of Kafka's needs a million elements.
+/// The memory limit for a frame's decoded arrays. One byte in a frame can decode to a hundred in memory, and no real client needs a million
+/// elements.
 const MOST_MEMORY: usize = 64 << 20;
 
 pub(crate) struct Reader {
     pub(crate) left: Bytes,
-    /// How much the structs of what is left may take.
+    /// How many more bytes the decoded arrays may allocate.
     memory: usize,
     pub(crate) version: i16,
     pub(crate) flexible: bool,
@@ -57,7 +58,7 @@ impl Reader {
         Reader { left, memory: MOST_MEMORY, version: 0, flexible: false }
     }
 
-    /// Reads a message of this version.
+    /// Creates a reader for a message of this API and version. Fails if the version is unsupported.
     pub(crate) fn of(api: ApiKey, version: i16, left: Bytes) -> Result<Self> {
         let is_supported = api.versions().contains(&version);
         let reader = Reader { version, flexible: api.is_flexible(version), ..Reader::new(left) };
@@ -69,7 +70,7 @@ impl Reader {
         Ok(self.left.split_to(length))
     }
 
-    /// Nothing is read, and no memory reserved, for a length that goes beyond the frame's end.
+    /// Fails if fewer than `requested` bytes remain, so that no memory is allocated for a length past the end of the frame.
     fn check(&self, requested: usize) -> Result<()> {
         let available = self.left.len();
         if requested > available { Err(Error::Ends(TryGetError { requested, available })) } else { Ok(()) }
@@ -87,7 +88,7 @@ impl Reader {
         Ok(value)
     }
 
-    /// The length of a [`Sequence`], which can't have more elements than bytes are left. `None` is null.
+    /// Reads the length of a [`Sequence`], or `None` for null. Fails if the length exceeds the number of remaining bytes.
     fn length(&mut self, short: bool) -> Result<Option<usize>> {
         let length = match (self.flexible, short) {
             (true, _) => i64::from(self.varint()?) - 1,
@@ -97,7 +98,7 @@ impl Reader {
         usize::try_from(length).ok().map(|length| self.check(length).map(|()| length)).transpose()
     }
 
-    /// Hands each tagged field to `field`, which may leave it unread.
+    /// Calls `field` with the tag and a reader for each tagged field. The callback may ignore a field.
     pub(crate) fn tags(&mut self, field: &mut dyn FnMut(u32, &mut Reader) -> Result<()>) -> Result<()> {
         let count = if self.flexible { self.varint()? } else { 0 };
         for _ in 0..count {
@@ -138,7 +139,7 @@ impl Writer {
         }
     }
 
-    /// Begins the tagged fields of a struct, and returns where their number stands.
+    /// Starts the tagged fields of a struct. Returns the position of their count, which `tag` increments.
     pub(crate) fn begin_tags(&mut self) -> usize {
         self.bytes.push(0);
         self.bytes.len() - 1
@@ -202,9 +203,9 @@ impl Value for bool {
     }
 }
 
-/// What has its length before it. Instead of a length there can be null.
+/// A length-prefixed value: a string, bytes or an array. A special length encodes null.
 pub(crate) trait Sequence: Sized {
-    /// Strings have shorter lengths than the others, unless the version is flexible.
+    /// Whether the length is an `i16` (strings) rather than an `i32`, in versions that are not flexible.
     const SHORT: bool = false;
     fn length(&self) -> usize;
     fn decode_items(length: usize, from: &mut Reader) -> Result<Self>;
@@ -214,7 +215,7 @@ pub(crate) trait Sequence: Sized {
 impl Sequence for ByteString {
     const SHORT: bool = true;
 
-    /// Kafka has no longer strings. The rest of one is left out.
+    /// Kafka limits strings to `i16::MAX` bytes, so longer ones are truncated.
     fn length(&self) -> usize {
         self.len().min(i16::MAX as usize)
     }
@@ -282,7 +283,7 @@ impl<T: Sequence> Value for Option<T> {
     }
 }
 
-/// Writes a value that can be null, for a version in which it can't.
+/// Encodes a nullable field for a version in which it is not nullable. `None` is written as the default value.
 pub(crate) fn encode_plain<T: Value + Default>(value: &Option<T>, to: &mut Writer) {
     match value {
         Some(value) => value.encode(to),
@@ -290,7 +291,7 @@ pub(crate) fn encode_plain<T: Value + Default>(value: &Option<T>, to: &mut Write
     }
 }
 
-/// A byte before a struct says whether it is null.
+/// Implements `Value` for a nullable struct, which is preceded by a byte that indicates whether it is null.
 macro_rules! nullable_struct {
     ($name:ident) => {
         impl Value for Option<$name> {

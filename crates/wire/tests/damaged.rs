@@ -1,4 +1,4 @@
-//! Damaged frames. `FRAMES=10000000 cargo test --release -p kafka-wire --test damaged` reads that many.
+//! Fuzzes the decoder with corrupted frames. `FRAMES=10000000 cargo test --release -p kafka-wire --test damaged` tests ten million.
 
 mod kafka;
 
@@ -10,7 +10,7 @@ use std::alloc::System;
 #[global_allocator]
 static MEMORY: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
-/// Numbers that look random and are the same in each run (xorshift64).
+/// A deterministic pseudo-random number generator (xorshift64).
 struct Dice(u64);
 
 impl Dice {
@@ -34,7 +34,7 @@ impl Dice {
 
 #[test]
 fn a_frame_takes_no_more_memory_than_it_can_fill() {
-    // Why: anybody can connect. A length that is believed would end the process, and with it everybody's cluster.
+    // Why: frames are untrusted. Allocating for a bogus length would crash the process, and the cluster with it, for all clients.
     let frames = kafka::frames();
     let count = std::env::var("FRAMES").map_or(50_000, |count| count.parse().expect("a number"));
     let (mut dice, mut accepted) = (Dice(42), 0);
@@ -53,5 +53,5 @@ fn a_frame_takes_no_more_memory_than_it_can_fill() {
         assert!(taken < 4_000 + 100 * length, "{taken} bytes for a frame of {length}: {header:?}");
         accepted += usize::from(is_accepted);
     }
-    assert!((count / 20..count / 2).contains(&accepted), "{accepted} of {count} could be read: too few or too many are damaged");
+    assert!((count / 20..count / 2).contains(&accepted), "{accepted} of {count} were decoded: too few or too many are corrupted");
 }

@@ -1,4 +1,4 @@
-//! Messages are read and written as Kafka does it.
+//! Tests that messages are encoded and decoded exactly as Kafka does it.
 
 mod kafka;
 
@@ -6,7 +6,7 @@ use kafka::{Frame, frames, header};
 use kafka_wire::{ApiKey, Bytes, DescribeGroupsRequest, Error, MetadataRequest, Request, RequestHeader, Response};
 use std::collections::BTreeSet;
 
-/// Reads a message, writes it in a version, and returns the frame without its length.
+/// Decodes a frame and re-encodes it in `version`. Returns the new frame without its length prefix.
 fn rewrite(Frame { is_request, header, bytes }: &Frame, version: i16) -> Bytes {
     let (mut bytes, to) = (bytes.clone(), RequestHeader { version, ..header.clone() });
     let written = if *is_request {
@@ -21,7 +21,7 @@ fn rewrite(Frame { is_request, header, bytes }: &Frame, version: i16) -> Bytes {
 
 #[test]
 fn frames_are_those_of_kafka() {
-    // Why: a client drops the connection over a single wrong byte.
+    // Why: a single wrong byte makes a client drop the connection.
     let mut missing: BTreeSet<_> = ApiKey::ALL.iter().flat_map(|api| api.versions().map(|version| (*api, version))).collect();
     for frame in frames() {
         let Frame { is_request, header, bytes } = &frame;
@@ -33,7 +33,7 @@ fn frames_are_those_of_kafka() {
 
 #[test]
 fn any_message_can_be_written_in_any_version() {
-    // Why: a server fills every field, and a client that asks in an old version must get an answer all the same.
+    // Why: the server fills in every field, and a client that uses an old version must still get a valid response.
     for frame in frames() {
         for version in frame.header.api.versions() {
             let bytes = rewrite(&frame, version);
@@ -45,7 +45,7 @@ fn any_message_can_be_written_in_any_version() {
 
 #[test]
 fn what_follows_a_message_is_ignored() {
-    // Why: librdkafka sends three bytes too many with Metadata 13.
+    // Why: librdkafka sends three extra bytes with Metadata version 13.
     let request = Request::from(MetadataRequest::default());
     let mut frame = request.encode(&header(ApiKey::Metadata, 13)).split_off(4);
     frame.extend([1, 2, 3]);
@@ -56,7 +56,7 @@ fn what_follows_a_message_is_ignored() {
 
 #[test]
 fn a_newer_client_can_be_told_the_versions() {
-    // Why: Kafka answers an ApiVersions request of an unknown version in version 0, and for that it needs the correlation id.
+    // Why: Kafka answers an ApiVersions request of an unknown version in version 0, and needs the correlation id to do so.
     let newer = header(ApiKey::ApiVersions, 99);
     let mut frame = Bytes::from(Request::from(MetadataRequest::default()).encode(&newer)).slice(4..);
     assert_eq!(RequestHeader::decode(&mut frame), Ok(newer.clone()));
@@ -65,7 +65,7 @@ fn a_newer_client_can_be_told_the_versions() {
 
 #[test]
 fn a_name_that_is_no_text_is_accepted() {
-    // Why: Java replaces what is not UTF-8 instead of refusing it.
+    // Why: Java replaces invalid UTF-8 instead of rejecting it.
     let mut frame = Bytes::from_static(b"\0\x03\0\0\0\0\0\x07\0\x02a\xff");
     let client_id = RequestHeader::decode(&mut frame).expect("a header").client_id;
     assert_eq!(client_id, Some("a\u{fffd}".into()));
@@ -73,7 +73,7 @@ fn a_name_that_is_no_text_is_accepted() {
 
 #[test]
 fn a_frame_with_a_million_elements_is_refused() {
-    // Why: each of them is a byte in the frame and takes 32 in memory.
+    // Why: each element is one byte in the frame but takes 32 bytes in memory.
     let header = header(ApiKey::DescribeGroups, 5);
     let groups = vec![Default::default(); 3_000_000];
     let mut frame = Bytes::from(Request::from(DescribeGroupsRequest { groups, ..Default::default() }).encode(&header)).slice(4..);

@@ -1,11 +1,11 @@
-//! Requests to the page's own site: files that nobody needs before he asks for them, and commands for the server's cluster.
+//! HTTP requests to the page's own origin: files that are loaded on demand, and commands for the server's cluster.
 
 use js_sys::Uint8Array;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{RequestInit, Response};
 
-/// A file of the site; none if there is no network, or no such file.
+/// Fetches a file from the site. Returns `None` on a network error or an error status.
 async fn file(path: &str) -> Option<Response> {
     let answer = JsFuture::from(web_sys::window()?.fetch_with_str(path)).await.ok()?;
     answer.dyn_into::<Response>().ok().filter(Response::ok)
@@ -15,7 +15,7 @@ pub(crate) async fn text(path: &str) -> Option<String> {
     JsFuture::from(file(path).await?.text().ok()?).await.ok()?.as_string()
 }
 
-/// Sends a text, and returns the answer's; none if nobody answers.
+/// Posts `text` and returns the response body, or `None` if the request fails.
 pub(crate) async fn post(path: &str, text: &str) -> Option<String> {
     let request = RequestInit::new();
     request.set_method("POST");

@@ -1,4 +1,4 @@
-//! Ways out of the page and in: a text is copied or saved as a file, and a file is opened as a run.
+//! Import and export: copies text to the clipboard, downloads it as a file, and opens a file as a run.
 
 use crate::app::act::{Act, Incident, Questions, Run};
 use js_sys::Array;
@@ -10,9 +10,9 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{Blob, File, HtmlAnchorElement, Url};
 use yew::Callback;
 
-/// Copies a text, and says whether the browser let it.
+/// Copies `text` to the clipboard and calls `on` with whether that succeeded.
 pub(crate) fn copy(text: &str, on: Callback<bool>) {
-    // Without a secure context there is no clipboard to ask.
+    // The clipboard API exists only in a secure context.
     let window = web_sys::window().filter(|window| window.is_secure_context());
     let copying = window.map(|window| window.navigator().clipboard().write_text(text));
     spawn_local(async move {
@@ -24,7 +24,7 @@ pub(crate) fn copy(text: &str, on: Callback<bool>) {
     });
 }
 
-/// Saves a text under a name, as the browser saves everything.
+/// Saves `text` as a browser download with the file name `name`.
 pub(crate) fn save(name: &str, text: &str) -> Option<()> {
     let blob = Blob::new_with_str_sequence(&Array::of1(&text.into())).ok()?;
     let address = Url::create_object_url_with_blob(&blob).ok()?;
@@ -35,7 +35,8 @@ pub(crate) fn save(name: &str, text: &str) -> Option<()> {
     Url::revoke_object_url(&address).ok()
 }
 
-/// Opens a file as a run, a lesson as its first question, or what Kafka's tool printed of a log as an incident.
+/// Opens a file according to its content: a log dump from Kafka's tool as an incident, a lesson at its first question, and anything else as
+/// a run.
 pub(crate) fn open(file: File, on: Callback<Act>) {
     spawn_local(async move {
         let text = JsFuture::from(file.text()).await.ok().and_then(|text| text.as_string());

@@ -1,4 +1,4 @@
-//! The browser's frames: they come one after another until nobody needs them.
+//! The `requestAnimationFrame` loop, which runs only while there is something to update.
 
 use kafka_playground::lab::player::LONGEST_FRAME;
 use std::cell::Cell;
@@ -8,10 +8,11 @@ use wasm_bindgen::closure::Closure;
 use web_sys::Window;
 use yew::Callback;
 
-/// How many milliseconds of a frame the work of the background may take.
+/// Time per frame that background work may use.
 const SPARE: f64 = 7.0;
 
-/// Does a long work for a frame, portion by portion, until there is none left. True if there was any: its last results must be shown too.
+/// Calls `portion` until it returns false or the frame's time budget is spent. Returns true if there was any work, because its last results
+/// still have to be rendered.
 pub(crate) fn work(mut portion: impl FnMut() -> bool) -> bool {
     let clock = web_sys::window().and_then(|window| window.performance());
     let now = || clock.as_ref().map_or(SPARE, |clock| clock.now());
@@ -21,7 +22,7 @@ pub(crate) fn work(mut portion: impl FnMut() -> bool) -> bool {
     had_work
 }
 
-/// The frame that was asked for, and when the last one came.
+/// The handle of the requested animation frame, and the timestamp of the previous frame.
 #[derive(Default)]
 struct PendingFrame {
     handle: Cell<Option<i32>>,
@@ -35,7 +36,7 @@ pub(crate) struct Frames {
 }
 
 impl Frames {
-    /// Frames that say how many real microseconds passed since the last one; the first comes after [`Frames::wake`].
+    /// Creates a loop that calls `on_frame` with the real microseconds since the previous frame. Call `wake` to request the first frame.
     pub(crate) fn new(on_frame: Callback<i64>) -> Option<Frames> {
         let asked = Rc::new(PendingFrame::default());
         let came = asked.clone();
@@ -47,14 +48,14 @@ impl Frames {
         Some(Frames { window: web_sys::window()?, asked, closure })
     }
 
-    /// Asks for the next frame.
+    /// Requests the next frame, unless one is already pending.
     pub(crate) fn wake(&self) {
         if self.asked.handle.get().is_none() {
             self.asked.handle.set(self.window.request_animation_frame(self.closure.as_ref().unchecked_ref()).ok());
         }
     }
 
-    /// Nothing moves: the time until the next frame doesn't count.
+    /// Marks the loop as idle, so that the next frame reports no elapsed time.
     pub(crate) fn rest(&self) {
         self.asked.last.set(None);
     }

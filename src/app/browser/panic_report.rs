@@ -1,4 +1,4 @@
-//! What a person sees after a panic: what happened, and the scenario that replays it.
+//! The report that the user sees after a panic: the panic message and a scenario that reproduces it.
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
 use crate::app::browser::storage;
@@ -9,12 +9,13 @@ use kafka_playground::world::command::When;
 use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 
-/// How far the replay goes beyond the playhead. A frame lasts at most a tenth of a second, and time runs at most a hundred times as fast.
+/// How far the replay continues past the playhead. A frame lasts at most 100 ms, and playback runs at most 100 times as fast as real time.
 const BEYOND: Micros = 10 * SECOND;
-/// This tab keeps this name from when a run is opened until it has shown that it doesn't break the program.
+/// A session storage key that is set from when a run is opened until the run has proved not to crash the program.
 const DOUBT: &str = "doubt";
 
-/// The run before the present frame or act. The session itself can't be read after a panic, because the code that panicked has borrowed it.
+/// A copy of the run from before the current frame or action. The session itself can't be read after a panic, because the code that
+/// panicked has borrowed it.
 #[derive(Default)]
 struct Last {
     commands: Vec<Recorded>,
@@ -28,11 +29,11 @@ thread_local! {
     static IS_SHOWN: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Keeps what replays a player's run.
+/// Saves the commands and the playhead needed to replay the player's run.
 pub(crate) fn remember(player: &Player) {
     let commands = &player.lab.commands()[..player.lab.applied()];
     LAST.with_borrow_mut(|last| {
-        // Real clients give hundreds of commands a second.
+        // Copy only the new commands: stock clients add hundreds per second.
         let known = last.commands.len().min(commands.len());
         if !Prefix::of(&last.commands[..known]).begins(commands) {
             last.commands.clear();
@@ -45,12 +46,12 @@ pub(crate) fn remember(player: &Player) {
     });
 }
 
-/// Keeps the line that is about to be given.
+/// Saves the command line that is about to be applied.
 pub(crate) fn about_to(line: &str) {
     LAST.with_borrow_mut(|last| last.given = Some(line.to_owned()));
 }
 
-/// From now on until [`trust`], nobody should open the present run again unasked.
+/// Marks the current run as a possible cause of a crash. It should not be reopened automatically until [`clear_suspect`] is called.
 pub(crate) fn doubt() {
     let _ = storage::tab().map(|tab| tab.set_item(DOUBT, "yes"));
 }
@@ -63,12 +64,12 @@ pub(crate) fn trust() {
     let _ = storage::tab().map(|tab| tab.remove_item(DOUBT));
 }
 
-/// Whether the program is broken. Nothing that it says of itself can be relied on then.
+/// Whether the program has panicked. Its state is unreliable from then on.
 pub(crate) fn is_here() -> bool {
     IS_SHOWN.get()
 }
 
-/// Shows every panic from now on. Yew would set a hook of its own otherwise.
+/// Installs the hook that shows the panic report. Yew would otherwise install its own hook.
 pub(crate) fn watch() {
     yew::set_custom_panic_hook(Box::new(|panic| {
         let panic = panic.to_string();
@@ -77,7 +78,7 @@ pub(crate) fn watch() {
     }));
 }
 
-/// The scenario that leads to the panic, as far as it is known.
+/// Returns the scenario that leads to the panic, as far as it was saved.
 fn replay() -> String {
     LAST.with(|last| {
         let Ok(last) = last.try_borrow() else { return String::new() };

@@ -1,4 +1,4 @@
-//! The browser's local storage, where there is one: a person's choices and runs.
+//! Access to the browser's local storage, if available. It holds the user's settings and saved runs.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -12,17 +12,17 @@ pub(crate) fn get(name: &str) -> Option<String> {
     storage()?.get_item(name).ok()?
 }
 
-/// False if the browser refuses it, for instance because it is full.
+/// Stores a value. Returns false if the browser refuses, for example because the storage is full.
 pub(crate) fn set(name: &str, value: &str) -> bool {
     storage().is_some_and(|storage| storage.set_item(name, value).is_ok())
 }
 
-/// A switch that [`switch`] stored.
+/// Reads a boolean that [`set_flag`] stored.
 pub(crate) fn is_on(name: &str, default: bool) -> bool {
     get(name).map_or(default, |value| value == "on")
 }
 
-/// Stores a switch, and returns its new state.
+/// Stores a boolean and returns it.
 pub(crate) fn switch(name: &str, is_on: bool) -> bool {
     _ = set(name, if is_on { "on" } else { "off" });
     is_on
@@ -34,30 +34,30 @@ pub(crate) fn remove(name: &str) {
     }
 }
 
-/// Everything that is kept under names that begin like this, as far as it can still be read.
+/// Reads all values whose keys start with `prefix`, skipping those that fail to deserialize.
 pub(crate) fn all<T: DeserializeOwned>(prefix: &str) -> Vec<T> {
     let Some(storage) = storage() else { return Vec::new() };
     let names = (0..storage.length().unwrap_or(0)).filter_map(|index| storage.key(index).ok()?);
     names.filter(|name| name.starts_with(prefix)).filter_map(|name| read(&name)).collect()
 }
 
-/// A value that [`write`] kept.
+/// Reads a value that was stored as JSON.
 pub(crate) fn read<T: DeserializeOwned>(name: &str) -> Option<T> {
     parse(&get(name)?)
 }
 
-/// Keeps a value as JSON. False if the browser refuses it.
+/// Stores a value as JSON. Returns false if the browser refuses.
 pub(crate) fn write<T: Serialize>(name: &str, value: &T) -> bool {
     json(value).is_some_and(|text| set(name, &text))
 }
 
-/// A value that [`write_own`] kept: by this tab, or, in a new one, by any.
+/// Reads a value stored by [`write_for_tab`]. Prefers this tab's value and falls back to the last value from any tab.
 pub(crate) fn read_own<T: DeserializeOwned>(name: &str) -> Option<T> {
     let own = tab().and_then(|storage| storage.get_item(name).ok()?);
     own.and_then(|text| parse(&text)).or_else(|| read(name))
 }
 
-/// Keeps a value for this tab, and for the next new one.
+/// Stores a value in this tab's session storage, and in local storage as the default for new tabs.
 pub(crate) fn write_own<T: Serialize>(name: &str, value: &T) -> bool {
     let Some(text) = json(value) else { return false };
     if let Some(storage) = tab() {
@@ -66,7 +66,7 @@ pub(crate) fn write_own<T: Serialize>(name: &str, value: &T) -> bool {
     set(name, &text)
 }
 
-/// What the browser keeps for this tab alone.
+/// The browser's session storage, which is private to this tab.
 pub(crate) fn tab() -> Option<Storage> {
     web_sys::window()?.session_storage().ok()?
 }

@@ -1,4 +1,4 @@
-//! The page's program once more, working beside the page in a worker.
+//! Runs a second instance of the page's wasm module in a web worker.
 
 use super::listener::Listener;
 use js_sys::Array;
@@ -8,14 +8,15 @@ use wasm_bindgen::JsCast;
 use web_sys::{Event, MessageEvent};
 use yew::Callback;
 
-/// A worker. It ends when this is dropped.
+/// A web worker that is terminated on drop.
 pub(crate) struct Worker {
     worker: web_sys::Worker,
     _listeners: [Listener; 2],
 }
 
 impl Worker {
-    /// Gives a new one a task. `on` hears what it tells, and nothing once it has broken off.
+    /// Starts a worker and sends it `task`. `on` receives each message from the worker, or `None` if the worker fails or a message can't be
+    /// deserialized.
     pub(crate) fn start<N: DeserializeOwned + 'static>(task: &impl Serialize, on: Callback<Option<N>>) -> Option<Worker> {
         // The build gives the script a new name whenever it changes.
         let script = web_sys::window()?.document()?.query_selector("meta[name=worker]").ok()??.get_attribute("content")?;
@@ -33,7 +34,7 @@ impl Worker {
         Some(Worker { worker, _listeners: listeners })
     }
 
-    /// Tells it something.
+    /// Posts a message to the worker.
     pub(crate) fn tell(&self, word: &impl Serialize) {
         let _ = serde_wasm_bindgen::to_value(word).map(|word| self.worker.post_message(&word));
     }

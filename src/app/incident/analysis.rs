@@ -1,4 +1,4 @@
-//! A log with all that is told of it, on the timeline's folded axis.
+//! An incident with its report, its events, and a time axis that collapses idle periods.
 
 use crate::app::timeline::read::TimelineView;
 use kafka_playground::incident::Incident;
@@ -11,26 +11,26 @@ use kafka_playground::text::incident::{self as text, Section};
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 
-/// A silence takes this much of the timeline's width, whatever its length; all of them together take at most two sevenths.
+/// The width of a collapsed idle period in timeline units, regardless of its duration. All gaps together take at most 2/7 of the timeline.
 const GAP: u32 = 500;
 
 pub(super) struct Analysis {
     pub(super) incident: Rc<Incident>,
     pub(super) report: Rc<Report>,
     pub(super) events: Rc<Vec<Event>>,
-    /// Whether the axis shows real time.
+    /// Whether the axis is linear in real time, with no collapsed gaps.
     pub(super) is_even: bool,
     pub(super) axis: Axis,
-    /// Folded silences: from, to, and their length in milliseconds.
+    /// Collapsed idle periods: start x, end x, and duration in milliseconds.
     pub(super) gaps: Vec<(u32, u32, i64)>,
-    /// How the cluster stood after each batch.
+    /// The cluster's health after each batch, with the number of moments up to that point.
     standings: Rc<Vec<(usize, ClusterHealth)>>,
     /// The report in each language.
     sections: [OnceCell<Rc<Vec<Section>>>; 2],
     timeline: RefCell<Option<(Lang, Rc<TimelineView>)>>,
 }
 
-/// For the values of components: the same log is never read twice, so it is compared by its place.
+/// An analysis as a component property. It is compared by pointer, because the same log is never read twice.
 #[derive(Clone)]
 pub(super) struct Shared(pub(super) Rc<Analysis>);
 
@@ -40,7 +40,7 @@ impl PartialEq for Shared {
     }
 }
 
-/// The axis counts in microseconds.
+/// Converts milliseconds to microseconds, the unit of the axis.
 fn us(ms: i64) -> i64 {
     ms * 1_000
 }
@@ -64,7 +64,7 @@ impl Analysis {
         }
     }
 
-    /// The same with real time, or with silence folded.
+    /// Returns a copy with either a linear axis or one that collapses idle periods.
     pub(super) fn on_axis(&self, is_even: bool) -> Analysis {
         let (axis, gaps) = if is_even {
             let (from, to) = self.incident.times;
@@ -90,34 +90,34 @@ impl Analysis {
         self.axis.x(us(time))
     }
 
-    /// Where the instant stands at which so many moments have passed.
+    /// The x position on the timeline after the first `after` moments.
     pub(super) fn x_after(&self, after: usize) -> u32 {
         let last = after.checked_sub(1).and_then(|last| self.incident.moments.get(last));
         self.x(last.map_or(self.incident.times.0, |moment| moment.time))
     }
 
-    /// How many moments have passed at a point of the timeline.
+    /// The number of moments up to the x position on the timeline.
     pub(super) fn after_x(&self, x: u32) -> usize {
         self.incident.at_time(self.axis.at(x).div_euclid(1_000)).max(self.incident.given)
     }
 
-    /// The time at the playhead.
+    /// The timestamp at the playhead, in milliseconds.
     pub(super) fn time(&self, after: usize, head: u32) -> i64 {
         let last = after.checked_sub(1).and_then(|last| self.incident.moments.get(last)).map(|moment| moment.time);
         self.axis.at(head).div_euclid(1_000).max(last.unwrap_or(self.incident.times.0))
     }
 
-    /// Whether a broker failed that can fail again in a simulation.
+    /// Whether the log contains a broker failure that a simulation can repeat.
     pub(super) fn can_try_again(&self) -> bool {
         !self.report.failures(self.report.worst().map(|(_, time)| time)).is_empty() && !self.incident.topics.is_empty()
     }
 
-    /// The report in words.
+    /// The report's text in `lang`, cached.
     pub(super) fn sections(&self, lang: Lang) -> Rc<Vec<Section>> {
         self.sections[lang as usize].get_or_init(|| Rc::new(text::sections(lang, &self.incident, &self.report))).clone()
     }
 
-    /// The timeline on so many CSS pixels.
+    /// The timeline for a track that is `track` CSS pixels wide, cached.
     pub(super) fn timeline(&self, lang: Lang, track: u32) -> Rc<TimelineView> {
         let mut kept = self.timeline.borrow_mut();
         match &*kept {
@@ -131,7 +131,7 @@ impl Analysis {
         known.checked_sub(1).and_then(|known| self.standings.get(known)).map(|(_, standing)| *standing).unwrap_or_default()
     }
 
-    /// The end of the event after which most partitions had no leader, or else of the first trouble.
+    /// The number of moments up to the point when the most partitions had no leader, or else up to the first problem.
     pub(super) fn worst(&self) -> usize {
         let outages = &self.report.offline;
         let without_leader = |time: i64| -> usize {
@@ -145,7 +145,7 @@ impl Analysis {
     }
 }
 
-/// Every event is equally wide, and so is every silence.
+/// Builds an axis on which all events have the same width, as do all idle periods. Also returns the gaps.
 fn folded(incident: &Incident, events: &[Event]) -> (Axis, Vec<(u32, u32, i64)>) {
     let (from, to) = incident.times;
     let leads = events.first().is_some_and(|event| event.times.0 > from);
@@ -162,7 +162,7 @@ fn folded(incident: &Incident, events: &[Event]) -> (Axis, Vec<(u32, u32, i64)>)
         }
         knots.push((us(analysis.times.0), x as u32));
         x += event;
-        // An instant has a width too; the playhead stands at its beginning.
+        // An event of zero duration also gets a width. The playhead is placed at its start.
         knots.push((us(analysis.times.1) + 1, x as u32));
         last = analysis.times.1;
     }

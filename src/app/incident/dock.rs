@@ -1,4 +1,4 @@
-//! The timeline of a past: events as far as there is room for their words, silence folded, and when brokers and leaders were missing.
+//! An incident's timeline: events with labels where they fit, collapsed idle periods, and the times when brokers or leaders were missing.
 
 use super::Shown;
 use super::analysis::Analysis;
@@ -17,7 +17,7 @@ use std::rc::Rc;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
-/// The width of two letters on the timeline, and of a mark with its number, in CSS pixels.
+/// The width of two letters on the timeline, and of a mark with its number.
 const LETTERS: u32 = 11;
 const MARK: u32 = 30;
 
@@ -74,7 +74,7 @@ pub(super) fn view(ui: &Ui, shown: &Shown, window: f64) -> Html {
     }
 }
 
-/// What the timeline's signs mean.
+/// Renders the legend for the timeline's symbols.
 pub(super) fn legend(ui: &Ui) -> Html {
     let signs = [
         (MarkKind::Fence, Word::SignFence),
@@ -91,7 +91,7 @@ pub(super) fn legend(ui: &Ui) -> Html {
     }
 }
 
-/// The timeline in words and marks.
+/// Builds the timeline's labels and marks for a track that is `track` CSS pixels wide.
 pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView {
     let pixels = |count: u32| count * WIDTH / track;
     let words = |words: &str| pixels(words.chars().map(|c| if c.is_ascii() { LETTERS } else { LETTERS * 2 }).sum::<u32>() / 2 + 6);
@@ -142,7 +142,7 @@ pub(super) fn read(lang: Lang, analysis: &Analysis, track: u32) -> TimelineView 
     view
 }
 
-/// The signs of an event, worst first.
+/// The marks of an event with their counts, most severe first.
 fn marks(event: &Event) -> Vec<(MarkKind, usize)> {
     let brokers = |is: &[BrokerEvent]| event.brokers.iter().filter(|(_, event, _)| is.contains(event)).count();
     let counts = &event.counts;
@@ -157,7 +157,7 @@ fn marks(event: &Event) -> Vec<(MarkKind, usize)> {
     all.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
-/// How many partitions had no leader.
+/// The number of leaderless partitions over time.
 fn levels(analysis: &Analysis) -> Vec<Level> {
     let mut changes: Vec<(i64, i64)> = Vec::new();
     for outage in &analysis.report.offline {

@@ -1,4 +1,4 @@
-//! Before a log is there: what stays in the browser, how to fetch the folder, where to drop it, and how far it has been read.
+//! The view shown before a log is loaded: a privacy note, instructions for getting the log, the drop zone, and reading progress.
 
 use super::SAMPLES;
 use super::log_files::{chosen, fetch_sample, read};

@@ -1,4 +1,4 @@
-//! How a log comes in: a folder or files that are chosen or dropped. Only what belongs to a metadata log is read.
+//! Loads a log from a folder or files that the user picks or drops. Only files that belong to a metadata log are read.
 
 use crate::app::act::{Act, Incident};
 use crate::app::browser::fetch;
@@ -11,7 +11,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DataTransfer, FileList, FileSystemDirectoryEntry, FileSystemEntry, FileSystemFileEntry};
 use yew::Callback;
 
-/// More files than any metadata log has: then a whole disk was dropped.
+/// More files than any metadata log has. Stops the traversal if the user drops a whole disk.
 const MOST_FILES: usize = 100_000;
 
 type Given = (String, web_sys::File);
@@ -25,12 +25,12 @@ pub(crate) fn chosen(list: &FileList) -> Vec<Given> {
     (0..list.length()).filter_map(|at| list.get(at)).map(|file| (path(&file), file)).collect()
 }
 
-/// Reads what was dropped, if it is a folder or files of a log. False for anything else.
+/// Starts reading the dropped items if they are a folder or log files. Returns false otherwise.
 pub(crate) fn take(dropped: &DataTransfer, on: &Callback<Act>) -> bool {
     let is_log = |path: &str| path.ends_with(".log") || path.ends_with(".checkpoint");
     let items = dropped.items();
     let entries: Vec<FileSystemEntry> = (0..items.length()).filter_map(|at| items.get(at)?.webkit_get_as_entry().ok()?).collect();
-    // Only entries lead into folders, and what a script drops has none.
+    // Only entries give access to folders, but a drop synthesized by a script has no entries.
     let files = dropped.files().map(|list| chosen(&list)).unwrap_or_default();
     if entries.iter().any(|entry| entry.is_directory() || is_log(&entry.name())) {
         read_entries(entries, on.clone());
@@ -62,7 +62,7 @@ fn read_entries(entries: Vec<FileSystemEntry>, on: Callback<Act>) {
 
 async fn inside(folder: FileSystemDirectoryEntry) -> Vec<FileSystemEntry> {
     let (reader, mut found) = (folder.create_reader(), Vec::new());
-    // A browser gives a hundred at a time, and none at the end.
+    // The browser returns 100 entries per call, and an empty list at the end.
     loop {
         let more = Promise::new(&mut |done, failed| _ = reader.read_entries_with_callback_and_callback(&done, &failed));
         let entries = JsFuture::from(more).await.map(|more| Array::from(&more)).unwrap_or_default();
@@ -78,7 +78,7 @@ async fn file(entry: &FileSystemFileEntry) -> Option<web_sys::File> {
     JsFuture::from(file).await.ok()?.dyn_into().ok()
 }
 
-/// Reads the files of a metadata log into memory, and hands them over under the name of their folder.
+/// Reads the files of a metadata log into memory and emits them with the name of their folder.
 pub(crate) fn read(name: String, files: Vec<Given>, on: Callback<Act>) {
     spawn_local(async move {
         let paths: Vec<String> = files.iter().map(|(path, _)| path.clone()).collect();
@@ -92,7 +92,7 @@ pub(crate) fn read(name: String, files: Vec<Given>, on: Callback<Act>) {
     });
 }
 
-/// Fetches a log that lies beside the page.
+/// Fetches a sample log from the site.
 pub(crate) fn fetch_sample(name: &'static str, on: Callback<Act>) {
     spawn_local(async move {
         let read = |data| Incident::Read(name.into(), Rc::new(vec![File { path: format!("{name}.log"), data }]));

@@ -1,4 +1,4 @@
-//! A real cluster's past: its log is dropped here, read piece by piece, and replayed on a scene and a timeline that nobody can act on.
+//! The incident view: reads a real cluster's metadata log in chunks and replays it on a read-only scene and timeline.
 
 mod analysis;
 mod dock;
@@ -23,17 +23,17 @@ use kafka_playground::text::{Lang, Word, incident as text};
 use std::rc::Rc;
 use yew::{Callback, Html, classes, html};
 
-/// How many bytes are read in a frame: few enough for 60 frames a second on a slow machine.
+/// Small enough to keep 60 frames per second on a slow machine.
 const BYTES: usize = 1_000_000;
-/// Where the report stands beside the scene, in CSS pixels. Below it, a focus there would scroll the scene away.
+/// The window width from which the report is beside the scene. In narrower windows, focusing the report would scroll the scene out of view.
 const WIDE: f64 = 900.0;
-/// How long the playhead rests at an event, in real microseconds.
+/// Playback time per event, in real microseconds.
 const PACE: i64 = 1_600_000;
 
-/// Logs of real clusters, for whoever has none at hand. `cargo xtask` puts them beside the page.
+/// Sample logs of real clusters, for users who have no log of their own. `cargo xtask` copies them into the site.
 const SAMPLES: [&str; 3] = ["lost-orders", "rolling-restart", "controllers-fail"];
 
-/// What the rail shows.
+/// The panel that the rail shows for an incident.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 enum Panel {
     #[default]
@@ -41,18 +41,19 @@ enum Panel {
     Why(Id),
 }
 
+/// A loaded incident and its playback state.
 struct Shown {
     name: Rc<str>,
     analysis: Rc<Analysis>,
-    /// The same with its own names, while neutral ones are shown.
+    /// The analysis with the original names, kept while anonymized names are shown.
     own: Option<Rc<Analysis>>,
-    /// How many moments have passed at the playhead, and where it stands.
+    /// The number of moments before the playhead. `head` is the playhead's x position on the timeline.
     after: usize,
     head: u32,
     is_playing: bool,
-    /// What is left of the way to the next point of the timeline, in real microseconds.
+    /// Elapsed real time, scaled by `WIDTH`, that was too short to move the playhead. It carries over to the next frame.
     rest: i64,
-    /// The line of the report that was followed last, by its section.
+    /// The report line that the user selected last, as section index and line index.
     line: Option<(usize, usize)>,
     panel: Panel,
 }
@@ -62,12 +63,13 @@ pub(crate) struct IncidentState {
     reading: Option<(Rc<str>, Reader)>,
     shown: Option<Shown>,
     refused: Option<Rc<str>>,
-    /// The report was not on the page yet.
+    /// True until the report has been rendered for the first time.
     is_new: bool,
 }
 
 impl IncidentState {
-    /// Takes an act, unless it is about the page around it. A past can't be changed, so acts on a cluster do nothing.
+    /// Handles an action, or returns it if the surrounding page should handle it. Actions on the cluster are ignored, because an incident
+    /// is read-only.
     pub(crate) fn takes(&mut self, act: Act) -> Option<Act> {
         match act {
             Act::Time(time) => self.time(time),
@@ -113,7 +115,7 @@ impl IncidentState {
 
     fn read(&mut self, lang: Lang, name: &str, files: Vec<File>) {
         *self = IncidentState::default();
-        // Every log lies in a folder of this name.
+        // Every metadata log's folder has this name, so it doesn't identify the incident.
         let name = if name.starts_with("__cluster_metadata") { Word::YourIncident.of(lang) } else { name };
         match Reader::new(files) {
             Ok(reader) => self.reading = Some((name.into(), reader)),
@@ -121,7 +123,7 @@ impl IncidentState {
         }
     }
 
-    /// Reads on, or plays on. True if something is to be drawn, and more is to come.
+    /// Reads the next chunk of the log, or advances playback. Returns true if the page must render and request another frame.
     pub(crate) fn frame(&mut self, lang: Lang, real: i64) -> bool {
         if let Some((_, reader)) = &mut self.reading {
             if reader.advance(BYTES) {
@@ -137,7 +139,7 @@ impl IncidentState {
             }
             return true;
         }
-        // Now the report stands, and the arrow keys walk through it.
+        // The report is now rendered. Focus it so that the arrow keys navigate its lines.
         if std::mem::take(&mut self.is_new) && window_width() >= WIDE {
             focus_first(".incident-report li button");
         }
@@ -150,7 +152,7 @@ impl IncidentState {
         }
     }
 
-    /// The simulation that goes on from this instant.
+    /// Builds a simulation that continues from the playhead.
     fn go_on(&self) -> Option<Simulation> {
         let shown = self.shown.as_ref()?;
         let first = match shown.panel {
@@ -161,13 +163,13 @@ impl IncidentState {
         Some(Simulation { time: shown.analysis.time(shown.after, shown.head), ..simulation })
     }
 
-    /// The simulation that begins before the first failure.
+    /// Builds a simulation that starts before the first failure.
     fn try_again(&self) -> Option<Simulation> {
         let analysis = &self.shown.as_ref()?.analysis;
         simulate::outage(&analysis.incident, &analysis.report)
     }
 
-    /// Copies the report.
+    /// Copies the report to the clipboard as Markdown.
     fn copy(&self, ui: &Ui) {
         let Some(shown) = &self.shown else { return };
         let (copied, on) = (ui.say(Word::CopiedText), ui.on.clone());
@@ -183,7 +185,7 @@ impl IncidentState {
         self.shown.as_ref().map(|shown| shown.name.clone())
     }
 
-    /// The counters of the bar.
+    /// The health counters for the top bar.
     pub(crate) fn health(&self) -> Health {
         let Some(shown) = &self.shown else { return Health::default() };
         let standing = shown.analysis.standing(shown.after);
@@ -202,9 +204,9 @@ impl IncidentState {
         }
     }
 
-    /// The report and its reasons, or what a button of the bar has opened.
+    /// Renders the rail: `page` if the user opened one from the top bar, otherwise the report or the why panel.
     pub(crate) fn rail(&self, ui: &Ui, page: Option<Html>) -> Html {
-        // What is about the page lies over it where the rail is a sheet; the report stands in it.
+        // Where the rail is a sheet, general pages overlay the view, while the report stays inline.
         let class = classes!("rail", "is-open", "incident-rail", page.is_some().then_some("is-about-page"));
         let content = page.or_else(|| self.shown.as_ref().map(|shown| report::view(ui, shown)));
         content.map_or_else(Html::default, |content| {
@@ -217,10 +219,10 @@ impl IncidentState {
     }
 }
 
-/// Shows a past cluster as a simulation, which stands still until somebody has read what it is.
+/// Starts a simulation of the incident's cluster, paused so that the user can read the notice first.
 fn show(simulation: Option<Simulation>, screen: &mut Screen) {
     let Some(simulation) = simulation else { return };
-    // What the log allows is a valid cluster; otherwise nothing changes.
+    // A scenario derived from a log should be valid. If it isn't, nothing changes.
     if screen.start(&simulation.scenario, Source::Incident { time: simulation.time }).is_ok() {
         screen.run.session.borrow_mut().player.playing = false;
         screen.notice = Some(Notice::Simulated(simulation));
@@ -279,7 +281,7 @@ impl Shown {
         }
     }
 
-    /// The partitions of the line that was followed last, or else of the first that has any.
+    /// The partitions of the selected report line, or else those of the first line that has partitions.
     fn troubled(&self) -> Vec<Id> {
         let sections = self.analysis.sections(Lang::En);
         let followed = self.line.and_then(|(section, line)| sections.get(section)?.lines.get(line));
@@ -324,12 +326,12 @@ impl Shown {
         self.go(to);
     }
 
-    /// Moves the playhead along the timeline. True while it moves.
+    /// Advances the playhead by `real` microseconds of real time. Returns false if playback is paused.
     fn play(&mut self, real: i64) -> bool {
         if !self.is_playing {
             return false;
         }
-        // However many events there are, the whole takes at most a minute.
+        // Playback takes at most a minute, regardless of the number of events.
         let whole = (PACE * (self.analysis.events.len() as i64 + 1)).min(60_000_000);
         self.rest += real * i64::from(WIDTH);
         self.head = (self.head + u32::try_from(self.rest / whole).unwrap_or(0)).min(WIDTH);

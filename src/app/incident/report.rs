@@ -1,4 +1,4 @@
-//! The rail: what hurt, worst first, each line a way to its instant; and why a partition is as it is.
+//! An incident's rail: the problems by severity, each linking to its time, and the explanation of a partition's state.
 
 use super::analysis::Shared;
 use super::{Panel, Shown};
@@ -12,10 +12,10 @@ use kafka_playground::text::incident::{self as text, Harm, Line, Section};
 use kafka_playground::text::{Term, Word, in_out, lasted, time_of_day};
 use yew::prelude::*;
 
-/// The words that a past is told in.
+/// The glossary terms that the report uses.
 const TERMS: [Term; 3] = [Term::Isr, Term::Elr, Term::Fenced];
 
-/// At most so many lines of a section are shown, and so many events.
+/// The most lines shown per section.
 const LINES: usize = 40;
 const EVENTS: usize = 200;
 
@@ -46,12 +46,12 @@ pub(super) fn view(ui: &Ui, shown: &Shown) -> Html {
 struct ReportProps {
     ui: Ui,
     analysis: Shared,
-    /// The line that was followed last.
+    /// The report line that the user selected last, as section index and line index.
     line: Option<(usize, usize)>,
     is_neutral: bool,
 }
 
-/// It stands still while the playhead moves.
+/// A separate component, so that it isn't re-rendered when the playhead moves.
 #[function_component]
 fn Report(ReportProps { ui, analysis: Shared(analysis), line, is_neutral }: &ReportProps) -> Html {
     let sections = analysis.sections(ui.lang);

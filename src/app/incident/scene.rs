@@ -1,5 +1,5 @@
-//! The scene of a past: brokers by partitions, with what each replica is at this instant and what it was over time. It has no records, since
-//! the log has none.
+//! An incident's scene: a table of brokers by partitions with each replica's current role and role history. It shows no records, because
+//! the metadata log has none.
 
 use super::analysis::{Analysis, Shared};
 use super::{Panel, Shown};
@@ -15,7 +15,7 @@ use kafka_playground::text::{Word, in_out, incident as text, lasted};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The narrowest column with words in it, and on a telephone, in CSS pixels; and what stands beside the columns.
+/// Minimum column widths (with labels, and on phones), followed by the widths reserved beside the columns.
 const COLUMN: f64 = 104.0;
 const SMALL_COLUMN: f64 = 42.0;
 const BESIDE: f64 = 600.0;
@@ -92,7 +92,7 @@ fn state(analysis: &Analysis, id: Id, after: usize) -> Option<&Rc<kafka_playgrou
     analysis.incident.partition(id.0, id.1)?.after(after)
 }
 
-/// The partitions that have room: all of them, or those of the line that was followed; and how many are left out.
+/// Returns the partitions to show and the number omitted. If not all fit, those of the selected report line take priority.
 fn columns(shown: &Shown, window: f64) -> (Vec<Id>, usize) {
     let (analysis, after) = (&shown.analysis, shown.after);
     let (beside, column) = match window {
@@ -174,7 +174,7 @@ fn row(ui: &Ui, shown: &Shown, broker: i32, columns: &[Id]) -> Html {
     let registration = past.and_then(|past| past.after(*after)).and_then(Option::as_ref);
     let Some(registration) = registration else { return Html::default() };
     let class = (!registration.is_active()).then_some("is-fenced");
-    // Since when it is so.
+    // How long the broker has been inactive.
     let now = analysis.time(*after, *head);
     let since = past.and_then(|past| {
         let is_so = analysis.incident.is_active(broker, *after);
@@ -250,7 +250,7 @@ struct BarsProps {
     broker: i32,
 }
 
-/// What a replica was, on the timeline's axis. It stands still while the playhead moves.
+/// A replica's roles over time, on the timeline's axis. A separate component, so that it isn't re-rendered when the playhead moves.
 #[function_component]
 fn Bars(BarsProps { analysis: Shared(analysis), id, broker }: &BarsProps) -> Html {
     let roles = roles(&analysis.incident, *id, *broker);

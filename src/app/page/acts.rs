@@ -1,4 +1,4 @@
-//! What a person asks of the page: each act goes to whatever it belongs to.
+//! Dispatches each user action to the component that handles it.
 
 use super::Page;
 use crate::app::act::{Act, MainView, RailPage, Run, Summary, WhatIf};
@@ -15,7 +15,7 @@ impl Page {
         let Some(act) = act else { return };
         let run = &mut screen.run;
         match act {
-            // The run in focus.
+            // The displayed run.
             Act::Do(command) => run.give_by_hand(&command),
             Act::Routine(routine) => run.go_on(routine, &screen.ui.on),
             Act::Send(producer) => run.send(producer),
@@ -29,7 +29,7 @@ impl Page {
             Act::Link(a, b, fault) => link_faults::toggle(run, a, b, fault),
             Act::Configure { of, name, value } => configure(screen, &of, &name, &value),
             Act::Time(time) => {
-                // Whoever lets time run has read what the link shows.
+                // Using the playback controls dismisses the notice about the shared link.
                 screen.notice.take_if(|notice| matches!(notice, Notice::Shared { .. }));
                 screen.paused_by_panel = None;
                 run.time(time);
@@ -69,7 +69,7 @@ impl Page {
                 screen.compared_from = None;
             }
 
-            // What is open.
+            // Navigation and selection.
             Act::Open(RailPage::None) | Act::Select(None) if screen.open.page == RailPage::Question => panels.questions.go_back(screen),
             Act::Select(thing) => screen.select(thing),
             Act::SelectInTwin(thing) => {
@@ -95,7 +95,7 @@ impl Page {
             Act::AddressCopied(is_copied) => panels.connect.copied(is_copied, screen),
             Act::Set(setting) => screen.set(setting),
 
-            // The panels, and the views in the scene's place.
+            // The panels, and the views that replace the scene.
             Act::Line(line) => panels.console.line(&line, screen),
             Act::Answered(number, answer) => panels.console.answered(number, answer),
             Act::Filter(filter) => panels.facts.filter = filter,

@@ -1,4 +1,4 @@
-//! The top bar: name, run, health, the ways to the questions, to "What if" and to the tools, language, theme, help.
+//! The top bar: the title, the run's name, the health counters, and buttons for questions, "What if", tools, language, theme and help.
 
 use crate::app::act::Setting;
 use crate::app::act::{Act, MainView, RailPage, Run, Share};
@@ -13,23 +13,23 @@ use yew::prelude::*;
 #[derive(PartialEq, Properties)]
 pub(crate) struct BarProps {
     pub(crate) ui: Ui,
-    /// The present run's name.
+    /// The current run's name.
     pub(crate) run: AttrValue,
-    /// It is the cluster of the server that this page comes from.
+    /// Whether the run is the live cluster of this page's server.
     pub(crate) is_live: bool,
-    /// The name links to the front page.
+    /// Whether the title links to the front page.
     pub(crate) has_front_page: bool,
-    /// None while all is healthy.
+    /// `None` while the cluster is healthy.
     pub(crate) health: Option<Health>,
-    /// What the rail shows, for the buttons that open it.
+    /// The open rail page, which marks its button as expanded.
     pub(crate) page: RailPage,
-    /// What the stage shows.
+    /// The view that the stage shows.
     pub(crate) main: MainView,
-    /// How many questions were answered, of how many.
+    /// The number of answered questions and the total number of questions.
     pub(crate) answered: (usize, usize),
-    /// What was copied a moment ago.
+    /// The text that was just copied for sharing, if any.
     pub(crate) copied: Option<Copied>,
-    /// They are the third thing for a newcomer to click.
+    /// Whether to highlight the Questions button as a new user's third hint.
     pub(crate) is_hinted: bool,
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn Bar(props: &BarProps) -> Html {
     }
 }
 
-/// Copies the link of this very instant, and says so.
+/// Renders the button that copies a link to the current instant, with a confirmation after copying.
 fn share(ui: &Ui, copied: Option<&Copied>) -> Html {
     let copied = copied.filter(|copied| copied.what == Share::Link && copied.is_copied);
     html! {

@@ -1,4 +1,4 @@
-//! Files that are dropped on the page.
+//! Handles files that are dropped on the page.
 
 use crate::app::act::Act;
 use crate::app::browser::files::open;
@@ -8,7 +8,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{DataTransfer, DragEvent, Event};
 use yew::Callback;
 
-/// Opens what is dropped on the page: the folder or the files of a metadata log, or else the first file as a run.
+/// Registers the listeners that open dropped items: a metadata log's folder or files as an incident, or else the first file as a run.
 pub(crate) fn on_drop(on: Callback<Act>) -> Option<[Listener; 2]> {
     let window = web_sys::window()?;
     let transfer = |event: &Event| event.dyn_ref::<DragEvent>().and_then(DragEvent::data_transfer);

@@ -1,6 +1,5 @@
-//! The page's address and the browser's history: a link opens a run, and Back leads to the view or the run before.
+//! The page's URL and the browser history: a link opens a run, and Back returns to the previous view or run.
 
-use kafka_playground::scene::place::Place;
 use super::Page;
 use crate::app::act::{Act, MainView, RailPage, Run, Selected, Sheet, Tab};
 use crate::app::browser::{parameter, storage};
@@ -13,36 +12,37 @@ use crate::app::ui::notice::Notice;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::link::{self, Opened};
 use kafka_playground::question;
+use kafka_playground::scene::place::Place;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;
 use web_sys::History;
 
-/// The browser keeps under this name what is open.
+/// The storage key for the saved view state.
 const PLACE: &str = "place";
 
-/// A step of the browser's history, so that Back leads to the view or the run before.
+/// An entry in the browser history, which lets Back return to the previous view or run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Step {
     run: RunId,
     main: MainView,
-    /// The name of the opened thing.
+    /// The name of the item whose inside view is open.
     inside: Option<String>,
-    /// What is different in the run that stands beside this one.
+    /// The change of the side-by-side twin, in console syntax.
     #[serde(default)]
     twin: Option<String>,
 }
 
-    /// What a link carries of it: only what says something about the run, or the question that the run belongs to.
-    fn link_view(place: &Place, question: Option<&str>) -> String {
-        let is_about_run = matches!(place.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
-            && matches!(place.main, MainView::Cluster | MainView::SpaceTime);
-        let is_shared = is_about_run || place.twin.is_some() || question.is_some();
-        let place = Place { question: question.map(str::to_owned), ..place.clone() };
-        is_shared.then(|| storage::json(&place)).flatten().unwrap_or_default()
-    }
+/// Serializes this state for a link. Returns an empty string unless the state concerns the run, a twin or a question.
+fn link_view(place: &Place, question: Option<&str>) -> String {
+    let is_about_run = matches!(place.page, RailPage::Selection | RailPage::WhatIf | RailPage::Metrics)
+        && matches!(place.main, MainView::Cluster | MainView::SpaceTime);
+    let is_shared = is_about_run || place.twin.is_some() || question.is_some();
+    let place = Place { question: question.map(str::to_owned), ..place.clone() };
+    is_shared.then(|| storage::json(&place)).flatten().unwrap_or_default()
+}
 
 impl Page {
-    /// Opens the run in the page's address; false if there is none.
+    /// Opens the link in the page's URL. Returns false if there is none.
     pub(super) fn open_link(&mut self) -> bool {
         let screen = &mut self.screen;
         let Some(link) = take_link(screen.settings.is_embedded) else { return false };
@@ -63,7 +63,7 @@ impl Page {
         screen.run.session.borrow_mut().open_link(player, &title);
         screen.begin_again();
         let place = storage::parse::<Place>(&view);
-        // A question says itself what it is about, and a frame stands in a text that does.
+        // No notice is needed for a question, which introduces itself, or for an embedded page, which the surrounding text introduces.
         let is_said = screen.settings.is_embedded || place.as_ref().is_some_and(|place| place.question.is_some());
         if !is_said || !ends_as_linked {
             let at = clock_at(screen.run.session.borrow().player.lab.now());
@@ -78,7 +78,8 @@ impl Page {
         true
     }
 
-    /// Opens the panel that the address names with `open=`, and takes the parameters out of it: a reload would apply them again.
+    /// Opens the panel named by the `open=` query parameter, and removes the parameters from the URL so that a reload doesn't apply them
+    /// again.
     pub(super) fn open_named_panel(&mut self) {
         match parameter("open").as_deref() {
             Some("questions") => self.act(Act::Open(RailPage::Questions)),
@@ -99,7 +100,8 @@ impl Page {
         Step { run: session.runs.present(), main: open.main, inside, twin: run.racks.change().map(Change::to_string) }
     }
 
-    /// Makes a step in the browser's history for each run, view and opened thing. A run that is gone gives its step to the next.
+    /// Pushes a history entry when the run, view, inside view or twin has changed. If the previous run was discarded, replaces its entry
+    /// instead.
     pub(super) fn remember_way(&mut self) {
         let step = self.step();
         let Some(history) = history().filter(|_| step != self.step && !self.screen.settings.is_embedded) else { return };
@@ -109,7 +111,7 @@ impl Page {
         self.step = step;
     }
 
-    /// The browser went to another step of its history.
+    /// Restores the history entry that the browser navigated to.
     pub(super) fn went(&mut self) {
         let step = history().and_then(|history| storage::parse::<Step>(&history.state().ok()?.as_string()?));
         let Some(step) = step else { return };
@@ -133,12 +135,12 @@ impl Page {
         self.step = self.step();
     }
 
-    /// Shows the run beside itself with this changed, if it still has what that is about; otherwise alone.
+    /// Shows the run side by side with a twin that has `change`. Shows the run alone if the change doesn't apply to it.
     fn compare(&mut self, change: Option<&str>) {
         let run = &mut self.screen.run;
         let change = change.and_then(|change| Change::parse(change, run.session.borrow().player.lab.commands()).ok());
         if change.is_some() {
-            // Its figures stand there.
+            // The comparison's figures are on this tab.
             self.screen.open.tab = Tab::Selected;
         }
         run.compare(change);
@@ -148,14 +150,14 @@ impl Page {
         names::find(name, self.screen.run.session.borrow().player.lab.world())
     }
 
-    /// Opens what was open before a reload.
+    /// Restores the view state from before a reload.
     pub(super) fn restore_place(&mut self) {
         if let Some(place) = storage::read_own::<Place>(PLACE) {
             self.go_to(&place);
         }
     }
 
-    /// Opens what was open in another visit.
+    /// Applies a view state from storage or from a link.
     fn go_to(&mut self, place: &Place) {
         let selected = place.selected.as_ref().and_then(|name| self.find(name));
         let is_gone = place.page == RailPage::Selection && selected.is_none();
@@ -175,14 +177,14 @@ impl Page {
         }
     }
 
-    /// Lets the browser keep what is open.
+    /// Saves the view state to browser storage and for links.
     pub(super) fn remember_place(&mut self) {
         let (Screen { run, open, settings, .. }, questions) = (&self.screen, &self.panels.questions);
         let page = match open.page {
             RailPage::Counted(_) | RailPage::Menu => RailPage::None,
-            // One that has its outcome isn't asked again.
+            // Save the list instead: a decided question isn't asked again, and an undecided one is reopened from `question`.
             RailPage::Question => RailPage::Questions,
-            // Names are looked up in this run.
+            // A selection in the twin can't be restored, because names are resolved in the main run.
             RailPage::Selection if run.racks.asked_twin().is_some() => RailPage::Alternatives,
             page => page,
         };
@@ -201,13 +203,13 @@ impl Page {
     }
 }
 
-/// Takes the link out of the page's address, where a reload would open it again instead of the run as it has gone on. Other fragments name
-/// places on the page: a link begins with the digit of its version.
+/// Takes the link out of the page's URL, so that a reload restores the continued run instead of reopening the link. A link starts with its
+/// version digit; other fragments are anchors on the page.
 fn take_link(is_embedded: bool) -> Option<String> {
     let window = web_sys::window()?;
     let hash = window.location().hash().ok()?;
     let link = hash.strip_prefix('#').filter(|link| link.starts_with(|c: char| c.is_ascii_digit()))?;
-    // A frame always begins with its link.
+    // An embedded page keeps its link, because it always starts from it.
     if !is_embedded {
         let page = window.location().href().ok()?;
         let _ = window.history().ok()?.replace_state_with_url(&JsValue::NULL, "", page.split('#').next());

@@ -1,4 +1,4 @@
-//! The root of the page: it arranges what is on the screen, and everything that happens comes in here.
+//! The root component: it lays out the page and receives all messages.
 
 mod acts;
 mod bar;
@@ -30,51 +30,51 @@ use wasm_bindgen::JsCast;
 use web_sys::{Event, KeyboardEvent};
 use yew::prelude::*;
 
-/// Panels get new values at most this often, in real microseconds.
+/// The minimum real time between panel refreshes during playback.
 const LOOK_EVERY: i64 = 100_000;
-/// How many times as long as they take to draw they then wait, so that slow machines keep most frames for what moves.
+/// The next panel refresh waits this multiple of the time that the last one took, so that slow machines keep most frames for animation.
 const REST: i64 = 4;
 
-/// What reaches the page.
+/// A message to the root component.
 pub(crate) enum Msg {
     Act(Act),
-    /// A frame, so many real microseconds after the last.
+    /// An animation frame, with the real microseconds since the previous one.
     Frame(i64),
     /// The stage's size in CSS pixels.
     Size((f64, f64)),
-    /// The size of one of two racks.
+    /// The size of one side-by-side pane.
     RackSize((f64, f64)),
-    /// The JavaScript API changed something, or the window its size.
+    /// The JavaScript API changed the run, or the window was resized.
     Changed(Change),
-    /// The system's colours changed.
+    /// The system's colour scheme changed.
     ThemeChanged,
     Key(KeyboardEvent),
-    /// The address has another fragment.
+    /// The URL fragment changed.
     HashChanged,
     /// The browser went back or forward.
     HistoryPopped,
-    /// Another tab changed what the browser keeps under this name.
+    /// Another tab changed this key in browser storage.
     StorageChanged(String),
-    /// The server of this page told something of its cluster.
+    /// The server sent an event about its live cluster.
     News,
 }
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct PageProps {
-    /// To the server of this page, if it has a cluster.
+    /// The connection to this page's server, if it has a live cluster.
     pub(crate) connection: Option<Rc<Connection>>,
 }
 
 pub(crate) struct Page {
     screen: Screen,
     panels: Panels,
-    /// What the browser's history has come to, and what is open as the browser knows it.
+    /// The current browser history entry. `place` is the view state as last saved to browser storage.
     step: history::Step,
     place: Place,
     frames: Option<Frames>,
-    /// Something changed since panels had new values.
+    /// Whether anything has changed since the panels were last refreshed.
     is_stale: bool,
-    /// How long ago that was, in real microseconds, and how long the frame took that drew them.
+    /// The real microseconds since the last panel refresh, followed by the duration of the frame that rendered it.
     since_look: i64,
     look_took: i64,
     _listeners: Vec<Listener>,
@@ -92,7 +92,7 @@ impl Component for Page {
             connection.listen(link.callback(|()| Msg::News));
             session.follow(connection.clone());
         } else if !settings.is_embedded {
-            // A frame shows what its address says, and leaves the person's own runs alone.
+            // An embedded page shows only the run in its URL, and doesn't touch the user's saved runs.
             session.restore();
         }
         session.player.playing &= session.player.lab.is_followed() || !settings.is_still && !settings.is_embedded;
@@ -160,7 +160,7 @@ impl Component for Page {
             Msg::News => {
                 let is_new = run.session.borrow_mut().hear();
                 if !is_new {
-                    // The next frame shows it.
+                    // The next frame renders the update.
                     self.wake();
                     return false;
                 }
@@ -187,7 +187,7 @@ impl Component for Page {
         let is_alone = run.inside.opened().is_none() && !run.racks.is_open();
         let is_whole_run = matches!(open.main, MainView::Cluster | MainView::SpaceTime) && is_alone;
         let (apart, bar) = run.session.borrow().bar(ui).filter(|_| open.main != MainView::Incident).unzip();
-        // Questions and comparisons are about such details.
+        // Questions and comparisons depend on the details, so they always show them.
         let is_detailed = settings.has_details || run.timeline.is_story || run.racks.is_open();
         let question = panels.questions.foot(screen).filter(|_| !run.racks.is_open());
         let has_front_page = !settings.is_embedded && run.session.borrow().live.is_none();
@@ -241,11 +241,12 @@ impl Component for Page {
 }
 
 impl Page {
-    /// A frame: time runs, what moves is painted, and the panels follow when it is time. True when they must.
+    /// Handles an animation frame: advances time and paints the canvas. Returns true if the panels are due and were refreshed, so the page
+    /// must render.
     fn frame(&mut self, real: i64) -> bool {
         let Page { screen, panels, .. } = self;
         if screen.open.main == MainView::Incident {
-            // The simulation stands still meanwhile.
+            // The simulation is suspended while an incident is shown.
             let moves = panels.incident.frame(screen.ui.lang, real);
             self.ask_for_frame(moves);
             return moves;
@@ -265,7 +266,7 @@ impl Page {
             self.paint();
             return false;
         }
-        // It is painted when the panels have followed, in `rendered`.
+        // The canvas is painted in `rendered`, after the panels have been updated.
         let passed = std::mem::take(&mut self.since_look);
         self.is_stale = false;
         self.refresh(passed);
@@ -278,7 +279,7 @@ impl Page {
         }
     }
 
-    /// Something changed: a frame is wanted.
+    /// Marks the page as stale and requests a frame.
     fn wake(&mut self) {
         self.is_stale = true;
         self.ask_for_frame(true);
@@ -289,10 +290,10 @@ impl Page {
         run.paint(open, settings);
     }
 
-    /// Reads the run into what the page shows, `passed` real microseconds after the last time; 0 after an act.
+    /// Refreshes the page's views from the run. `passed` is the real microseconds since the last refresh, or 0 after an action.
     fn refresh(&mut self, passed: i64) {
         let Page { screen, panels, .. } = self;
-        // The simulation stands still behind a real past. Only the list of runs can be open.
+        // The simulation is suspended while an incident is shown. Only the list of runs may need a refresh.
         let is_past = screen.open.main == MainView::Incident;
         if !is_past || passed == 0 && screen.open.page == RailPage::Runs || panels.past(screen).is_none() {
             runs::refresh(screen);
@@ -305,7 +306,7 @@ impl Page {
     }
 }
 
-/// Keys, the window's size, and the system's colours.
+/// Registers the window's listeners: keys, resizing, history, storage, colour scheme and dropped files.
 fn listeners(ctx: &Context<Page>, run: &RunView) -> Vec<Listener> {
     let Some(window) = web_sys::window() else { return Vec::new() };
     let key = ctx.link().batch_callback(|event: Event| event.dyn_into().ok().map(Msg::Key));

@@ -1,4 +1,4 @@
-//! Which key asks for what. A single key is a shortcut only while the focus is on nothing that uses the key itself.
+//! Keyboard shortcuts. A single key is a shortcut only if the focused element doesn't use that key itself.
 
 use crate::app::act::LinkFault;
 use crate::app::act::{Act, Incident, Odds, Questions, RailPage, Search, Selected, Tab, Time};
@@ -14,12 +14,12 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
-/// The act of a key, if it is a shortcut here.
+/// Returns the action for a key event, if the key is a shortcut in the current context.
 pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
     let (run, has_single_keys) = (&screen.run, screen.settings.has_single_keys);
     let (view, selected, is_inside) = (&run.scene.view, run.selected.as_ref(), run.inside.opened().is_some());
     let is_of_twin = run.racks.asked_twin().is_some();
-    // With a question open, Enter goes on to the next one.
+    // With a question open, Enter goes to the next question instead of opening the selection.
     let enters = selected.filter(|thing| !run.timeline.is_story && !is_of_twin && run.can_open(thing));
     let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
     let tag = target.as_ref().map(Element::tag_name).unwrap_or_default();
@@ -80,7 +80,7 @@ pub(crate) fn act(event: &KeyboardEvent, screen: &Screen) -> Option<Act> {
     of_selected.or_else(|| anywhere(&key, selected, view))
 }
 
-/// What a share consumer can say of a record.
+/// The share consumer acknowledgement for a key.
 fn answer(key: &str) -> Option<Acknowledgement> {
     Some(match key {
         "a" | "A" => Acknowledgement::Accept,
@@ -90,7 +90,7 @@ fn answer(key: &str) -> Option<Acknowledgement> {
     })
 }
 
-/// Faults of the selected broker.
+/// Shortcuts for faults of the selected broker.
 fn broker(key: &str, id: i32, view: &ClusterView) -> Option<Act> {
     let node = NodeName::Node(id);
     let broker = view.broker(id)?;
@@ -106,7 +106,7 @@ fn broker(key: &str, id: i32, view: &ClusterView) -> Option<Act> {
     }))
 }
 
-/// Faults of the selected link.
+/// Shortcuts for faults of the selected link.
 fn link(key: &str, a: NodeId, b: NodeId) -> Option<Act> {
     let fault = match key {
         "x" => LinkFault::Cut,
@@ -118,7 +118,7 @@ fn link(key: &str, a: NodeId, b: NodeId) -> Option<Act> {
     Some(Act::Link(a, b, fault))
 }
 
-/// Faults of the selected message.
+/// Shortcuts for faults of the selected message.
 fn message(key: &str, in_hand: InHand) -> Option<Act> {
     match key {
         "l" | "L" => Some(Act::Do(in_hand.lose)),
@@ -155,7 +155,7 @@ fn anywhere(key: &str, selected: Option<&Selected>, view: &ClusterView) -> Optio
         "Enter" => Act::Questions(Questions::Next),
         "?" => Act::Open(RailPage::Help),
         "/" => {
-            // The console may be folded until the page is drawn again.
+            // Focus asynchronously: the console may be collapsed until the next render.
             spawn_local(async { focus_first("#console") });
             Act::Tab(Tab::Console)
         }

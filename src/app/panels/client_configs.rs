@@ -1,4 +1,4 @@
-//! The settings of producers and consumers that matter most, by Kafka's names and with its defaults.
+//! The most important producer and consumer settings, with Kafka's names and defaults.
 
 use crate::app::ui::{Fields, Ui, choice_field, option, text_field};
 use kafka_playground::kafka::config::{Config, ConfigType, Configs, Scope, Valid, lookup};
@@ -33,7 +33,7 @@ pub(crate) const CONSUMER: &[&str] = &[
     "fetch.min.bytes",
 ];
 
-/// A field for each setting, with its default.
+/// Renders a collapsible section with a field for each setting, filled with its default.
 pub(super) fn more(ui: &Ui, scope: Scope, names: &[&'static str]) -> Html {
     html! {
         <details class="form-more">
@@ -55,7 +55,7 @@ fn field(scope: Scope, name: &'static str) -> Html {
     choice_field(name, name, [default].into_iter().chain(others).map(|choice| option(choice.to_owned())))
 }
 
-/// What the fields have that isn't the default.
+/// The settings whose field values differ from the defaults.
 pub(super) fn changed(scope: Scope, names: &[&'static str], fields: &Fields) -> Configs {
     let defaults = Config::defaults(scope);
     let given = names.iter().filter_map(|name| Some((Rc::from(*name), fields.given(name)?)));

@@ -1,4 +1,5 @@
-//! "Your application": the one line that connects it to the server's cluster. On a page without a cluster, how to start one.
+//! The "Your application" panel: the setting that connects an application to the server's cluster, or how to start a server if there is
+//! none.
 
 use crate::app::act::{Act, RailPage};
 use crate::app::browser::files;
@@ -8,7 +9,7 @@ use kafka_playground::text::{self, Word};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Programs that write a record, by what they are written in. ADDRESS stands for the cluster's.
+/// Example programs that write a record, by language. `ADDRESS` is replaced with the cluster's address.
 const PROGRAMS: [(&str, &str); 5] = [
     (
         "Java",
@@ -72,13 +73,13 @@ const TEST: &str = "kafka-playground serve faults.txt -- pytest tests/";
 
 #[derive(Default)]
 pub(crate) struct ConnectState {
-    /// Whether an application is connected, as far as this panel has seen; none before there is a cluster.
+    /// Whether an application had connected as of the last refresh. `None` until there is a live cluster.
     is_connected: Option<bool>,
     is_copied: bool,
 }
 
 impl ConnectState {
-    /// Opens by itself while nobody has connected, and makes room for the first who does.
+    /// Opens the panel automatically if no client has connected yet, and closes it when the first client connects.
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         self.is_copied &= screen.open.page == RailPage::Connect;
         let is_connected = {
@@ -136,7 +137,7 @@ impl ConnectState {
     }
 }
 
-/// Where applications find the cluster of the server that this page comes from.
+/// The bootstrap address of the cluster on the server that serves this page.
 fn address(screen: &Screen) -> Option<Rc<str>> {
     screen.run.session.borrow().live.as_ref().map(|live| live.address())
 }

@@ -1,4 +1,4 @@
-//! What a counter of the bar counts: each partition or record, to be selected.
+//! The list behind each health counter in the top bar: the counted partitions or records, which the user can select.
 
 use crate::app::act::{Act, RailPage, Selected};
 use crate::app::ui::{Ui, aria, explained, icon};
@@ -7,10 +7,9 @@ use kafka_playground::text::{Rich, Word, ids};
 use kafka_playground::world::fate::RecordLedger;
 use yew::prelude::*;
 
-/// How many entries are listed.
 const ROOM: usize = 200;
 
-/// Each counter with its number, its name, and what it means.
+/// Each counter with its value, its label and its explanation.
 fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
     [
         (Counter::UnderReplicated, health.under_replicated, Word::UnderReplicated, Word::UnderReplicatedWhy),
@@ -20,7 +19,7 @@ fn counters(health: Health) -> [(Counter, usize, Word, Word); 4] {
     ]
 }
 
-/// The counters as buttons that open their lists. Without any, all is healthy.
+/// Renders the counters as buttons that open their lists. If `health` is `None`, renders "all healthy" instead.
 pub(crate) fn numbers(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
     let Some(health) = health else {
         return html! { <p class="health is-good">{ icon("check") }{ ui.say(Word::AllHealthy) }</p> };
@@ -40,7 +39,7 @@ pub(crate) fn numbers(ui: &Ui, health: Option<Health>, page: RailPage) -> Html {
     html! { <ul class="health" aria-label={ui.say(Word::ClusterHealth)}>{ for counters(health).into_iter().map(number) }</ul> }
 }
 
-/// The list of a counter.
+/// Renders the partitions or records that a counter counts.
 pub(crate) fn counted(ui: &Ui, counter: Counter, cluster: &ClusterView, ledger: &RecordLedger) -> Html {
     let entry = |selected: Selected, name: String, detail: String| {
         html! {

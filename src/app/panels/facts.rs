@@ -1,4 +1,4 @@
-//! The log of facts in words: one line each, newest last; it is the screen reader's account too.
+//! The event log: one sentence per fact, newest last. It also feeds the announcements for screen readers.
 
 use crate::app::act::{Act, Filter, Selected};
 use crate::app::screen::Screen;
@@ -19,25 +19,24 @@ use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// How many facts are shown, until somebody wants to see earlier ones.
+/// How many facts are shown until the user asks for earlier ones.
 const ROOM: usize = 120;
-/// How many while time runs: nobody scrolls through lines that run away.
+/// Fewer rows are shown during playback, when the list moves too fast to scroll through.
 const ROOM_WHILE_PLAYING: usize = 40;
-/// While time runs, there are new lines at most this often, in real microseconds: more of them nobody reads, and no other panel takes as long
-/// to draw.
+/// Minimum real time between list updates during playback. Faster updates would be unreadable, and this is the slowest panel to render.
 const READ_EVERY: i64 = 300_000;
-/// The live region says the newest fact at most this often, in real microseconds.
+/// Minimum real time between announcements of the newest fact in the ARIA live region.
 const SAY_EVERY: i64 = 1_000_000;
 
 /// A line of the log.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct FactRow {
-    /// The fact's place in the run: the same fact keeps its line.
+    /// The fact's sequence number in the run. It is the row's key, so a fact keeps its DOM element.
     number: u64,
     fact: Rc<Entry>,
     pub(crate) clock: Rc<str>,
     voice: Voice,
-    /// The speaker's name.
+    /// The name of the sentence's subject, usually a node.
     pub(crate) who: Rc<str>,
     pub(crate) said: Rich,
 }
@@ -47,14 +46,14 @@ pub(crate) struct FactsState {
     pub(crate) filter: Filter,
     /// Oldest first.
     rows: Rc<Vec<Rc<FactRow>>>,
-    /// How often somebody wanted to see earlier ones.
+    /// How many times the user has asked for earlier facts.
     earlier: u32,
-    /// How long ago there were new lines, in real microseconds.
+    /// Real microseconds since the rows were last updated.
     since: i64,
 }
 
 impl FactsState {
-    /// Stops time, and lists more.
+    /// Pauses playback and extends the list with earlier facts.
     pub(crate) fn show_earlier(&mut self, screen: &mut Screen) {
         screen.run.session.borrow_mut().player.playing = false;
         self.earlier += 1;
@@ -67,7 +66,7 @@ impl FactsState {
             self.earlier = 0;
         }
         self.since += passed;
-        // Whoever acts sees what it did at once.
+        // After a user action (`passed == 0`), update immediately.
         if passed == 0 || !player.playing || self.since >= READ_EVERY {
             self.since = 0;
             let room = ROOM.saturating_mul(4_usize.saturating_pow(self.earlier));
@@ -75,9 +74,9 @@ impl FactsState {
             set_if_changed(&mut self.rows, rows);
         }
         screen.status.1 += passed;
-        // A question that stands still has said more.
+        // A paused question has already announced its own, more detailed text.
         let is_story = screen.run.timeline.is_story;
-        // What set the scene up is no news.
+        // Don't announce the facts from the scenario's setup.
         let is_untouched = player.lab.acts(player.opening()).next().is_none();
         let is_due = passed > 0 && screen.status.1 >= SAY_EVERY && (player.playing || !is_story && !is_untouched);
         drop(session);
@@ -94,8 +93,8 @@ impl FactsState {
     }
 }
 
-/// The newest facts that pass the filter, at most `room` while time stands still, oldest first. Those that were shown before are not told
-/// again.
+/// Returns the newest facts that pass the filter, oldest first, and at most `room` of them while paused. Rows in `shown` are reused instead
+/// of being formatted again.
 fn facts(lang: Lang, player: &Player, (filter, room): (Filter, usize), shown: &[Rc<FactRow>]) -> Vec<Rc<FactRow>> {
     let lab = &player.lab;
     let passing = lab.facts().since(0).rev().filter(|(_, entry)| passes(filter, &entry.fact));
@@ -117,7 +116,7 @@ pub(crate) fn row(lang: Lang, world: &World, number: u64, entry: &Rc<Entry>) -> 
 }
 
 fn passes(filter: Filter, fact: &Fact) -> bool {
-    // A truncated log concerns both.
+    // A truncation matches both the record filter and the cluster filter.
     let is_record = fact.kind() == Kind::Records || matches!(fact, Fact::Truncated { .. }) && !fact.is_internal();
     let is_cluster = !matches!(fact.kind(), Kind::Records | Kind::Detail);
     match filter {
@@ -133,10 +132,10 @@ pub(crate) struct FactsProps {
     pub(crate) ui: Ui,
     /// Oldest first.
     pub(crate) rows: Rc<Vec<Rc<FactRow>>>,
-    /// How many facts the run has in all.
+    /// The total number of facts in the run.
     pub(crate) total: u64,
     pub(crate) filter: Filter,
-    /// Another run stands beside this one.
+    /// Whether a second run is shown side by side with this one.
     pub(crate) is_beside: bool,
 }
 
@@ -180,7 +179,7 @@ pub(crate) fn Facts(props: &FactsProps) -> Html {
                     }
                 </select>
             </header>
-            // A reversed column keeps its end in sight by itself, unless the reader has scrolled up.
+            // A reversed flex column stays scrolled to its end, unless the user has scrolled up.
             <div ref={place} class="facts-lines" tabindex="0" role="region" aria-label={ui.say(Word::Facts)}>
                 <ol class="roam" onkeydown={roam}>{ for rows.iter().enumerate().map(|(at, row)| line(ui, row, at + 1 == rows.len())) }</ol>
                 if rows.first().is_some_and(|row| row.number > 0) && rows.len() >= ROOM_WHILE_PLAYING {
@@ -191,19 +190,19 @@ pub(crate) fn Facts(props: &FactsProps) -> Html {
     }
 }
 
-/// Whether somebody points at a line, walks through them by keyboard, or has scrolled back.
+/// Whether the user is hovering over the list, has keyboard focus in it, or has scrolled back.
 fn is_read(list: &Element) -> bool {
     list.scroll_top() < 0 || has(list, ":hover, :focus-visible")
 }
 
-/// Whether the newest facts belong to the same run as those before, and come after them.
+/// Whether `newest` belongs to the same run as `before` and continues it.
 fn goes_on(before: &[Rc<FactRow>], newest: &[Rc<FactRow>]) -> bool {
     let Some(last) = before.last() else { return false };
     let same = newest.iter().find(|row| row.number == last.number);
     same.map_or_else(|| newest.first().is_some_and(|first| first.number > last.number), |same| Rc::ptr_eq(&same.fact, &last.fact))
 }
 
-/// Tab reaches the newest line alone; arrow keys go on from there.
+/// Renders one row. Only the newest row is a tab stop; the arrow keys move between rows.
 fn line(ui: &Ui, row: &FactRow, is_newest: bool) -> Html {
     let why = ui.act(Act::Select(Some(Selected::Why(Question::Fact(row.number)))));
     html! {

@@ -1,4 +1,4 @@
-//! Forms that send records and add things; each makes one command of the scenario language.
+//! Forms that send records and add clients, topics or brokers. Each form produces one scenario command.
 
 use crate::app::act::{Act, MainView, RailPage};
 use crate::app::panels::client_configs::{CONSUMER, PRODUCER, changed, more};
@@ -12,14 +12,14 @@ use kafka_playground::world::command::{Command, Placement, Rate, Send, Subscript
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// A topic a form can name.
+/// A topic that the user can select in a form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TopicChoice {
     pub(crate) name: Rc<str>,
     pub(crate) partitions: i32,
 }
 
-/// What the forms know of the cluster; `next_…` is a number or name that is still free.
+/// The cluster data that the forms need. Each `next_…` field is an id or name that is still unused.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FormsView {
     pub(crate) topics: Vec<TopicChoice>,
@@ -31,7 +31,7 @@ pub(crate) struct FormsView {
     pub(crate) next_topic: Rc<str>,
 }
 
-/// Reads what the forms need to know.
+/// Builds the `FormsView` from the current cluster.
 pub(crate) fn forms(world: &World, view: &ClusterView) -> FormsView {
     let free = |prefix: &str, is_taken: &dyn Fn(&str) -> bool| -> Rc<str> {
         (1..).map(|number| format!("{prefix}{number}")).find(|name| !is_taken(name)).unwrap_or_default().into()
@@ -61,13 +61,13 @@ fn key_field(ui: &Ui) -> Html {
 pub(crate) struct SendFormProps {
     pub(crate) ui: Ui,
     pub(crate) view: Rc<FormsView>,
-    /// Without one, the form asks for it.
+    /// If `None`, the form has a field for choosing the producer.
     #[prop_or_default]
     pub(crate) producer: Option<Rc<str>>,
-    /// Whether the producer sends steadily now.
+    /// Whether the producer is currently sending at a fixed rate.
     #[prop_or_default]
     pub(crate) has_rate: bool,
-    /// What became of the last records, where no panel says it.
+    /// The outcomes of the latest records, for layouts in which no other panel shows them.
     #[prop_or_default]
     pub(crate) answer: Html,
 }
@@ -140,7 +140,7 @@ fn sender(known: &Option<Rc<str>>, fields: &Fields) -> Option<Rc<str>> {
     known.clone().or_else(|| fields.given("producer"))
 }
 
-/// What a form sends: one record.
+/// Builds a `Send` for one record from the form's fields.
 fn record(fields: &Fields) -> Option<Send> {
     Some(Send {
         topic: fields.given("topic")?,
@@ -183,7 +183,7 @@ fn add_producer(ui: &Ui, view: &FormsView) -> Html {
     add(ui, Word::AddProducer, fields, make)
 }
 
-/// How long an application can work on each record.
+/// The choices for a consumer's processing time per record.
 const WORK: [(&str, Micros); 3] = [("10ms", 10 * MILLISECOND), ("100ms", 100 * MILLISECOND), ("1s", SECOND)];
 
 fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
@@ -192,10 +192,10 @@ fn add_consumer(ui: &Ui, view: &FormsView) -> Html {
         let protocol = fields.given("group.protocol");
         let mut configs = changed(Scope::Consumer, CONSUMER, fields);
         let is_share = protocol.as_deref() == Some("share");
-        // Without a group there is no protocol.
+        // `group.protocol` applies only to members of a consumer group.
         configs.retain(|(name, _)| **name != *"group.protocol" || group.is_some() && !is_share);
         if let Some(group) = group.clone().filter(|_| is_share) {
-            // Its group decides where it begins.
+            // A share consumer's start offset is configured on its group.
             configs.retain(|(name, _)| **name != *"auto.offset.reset");
             return Some(Command::Share { consumer, topics, group, configs });
         }
@@ -259,11 +259,11 @@ fn add_broker(ui: &Ui, view: &FormsView) -> Html {
     add(ui, Word::AddBroker, fields, make)
 }
 
-/// A form that adds something by the command its fields make.
+/// Renders a form that, on submit, applies the command that `make` builds from its fields.
 fn add(ui: &Ui, title: Word, fields: Html, make: impl Fn(&Fields) -> Option<Command> + 'static) -> Html {
     let onsubmit = ui.submit(move |fields| {
         let command = make(fields)?;
-        // The next one gets a name of its own.
+        // Reset the form so that it proposes a new unused name.
         fields.reset();
         Some(Act::Do(command))
     });

@@ -1,4 +1,4 @@
-//! Help, keys and Kafka's words, in the rail: the scene stays in sight.
+//! The help panel: keyboard shortcuts and a Kafka glossary. It opens in the rail, so the scene stays visible.
 
 use super::menu::switch;
 use crate::app::act::{Act, RailPage, Setting};
@@ -37,7 +37,7 @@ const KEYS: [(&str, Word); 27] = [
     ("R", Word::KeyReplay),
 ];
 
-/// What Kafka is for, with a link to the front page.
+/// Renders a short introduction to Kafka, with a link to the front page.
 pub(crate) fn introduction(ui: &Ui) -> Html {
     html! { <p class="introduction">{ ui.say(Word::WhatKafkaIs) }{ " " }<a href={front_page(ui.lang)}>{ ui.say(Word::ReadIntroduction) }</a></p> }
 }

@@ -1,4 +1,4 @@
-//! "Tools": every view and panel that the bar leaves out, and the switches that unfold parts of the page.
+//! The "Tools" menu: the views and panels that the top bar omits, and switches that show optional parts of the page.
 
 use super::counted::numbers;
 use crate::app::act::{Act, MainView, RailPage, Setting};
@@ -42,7 +42,7 @@ pub(crate) fn menu(Screen { ui, settings, open, .. }: &Screen, health: Option<He
     }
 }
 
-/// A setting that is on or off.
+/// Renders a checkbox for a boolean setting.
 pub(crate) fn switch(ui: &Ui, word: Word, is_on: bool, setting: fn(bool) -> Setting) -> Html {
     let onchange = ui.act_of(move |event: Event| checked(&event).map(|is_on| Act::Set(setting(is_on))));
     html! { <label class="switch"><input type="checkbox" checked={is_on} {onchange} />{ ui.say(word) }</label> }

@@ -1,4 +1,4 @@
-//! The run by Kafka's JMX metrics: which are shown, and their charts over the timeline.
+//! The metrics panel: lets the user choose Kafka JMX metrics and charts them over the timeline.
 
 use crate::app::act::{Act, RailPage};
 use crate::app::screen::Screen;
@@ -9,14 +9,13 @@ use kafka_playground::scene::metrics::{Metric, Metrics};
 use kafka_playground::text::{Word, metric_why};
 use yew::prelude::*;
 
-/// At most so many charts.
 const CHARTS: usize = 6;
 
 pub(crate) struct MetricsState {
     metrics: Metrics,
     has_charts: bool,
     chosen: Vec<Metric>,
-    /// The one that the list explains.
+    /// The metric whose description is shown below the list.
     told: Metric,
     values: Vec<i64>,
 }
@@ -49,7 +48,7 @@ impl MetricsState {
         }
     }
 
-    /// One chart more or less.
+    /// Adds the metric's chart, or removes it if it is already shown.
     pub(crate) fn choose(&mut self, metric: Metric) {
         self.told = metric;
         if let Some(at) = self.chosen.iter().position(|chosen| *chosen == metric) {
@@ -75,7 +74,7 @@ impl MetricsState {
         *shown = self.has_charts.then_some(chosen.len());
     }
 
-    /// The rail's page.
+    /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         let (name, bean) = self.told.names();
         html! {

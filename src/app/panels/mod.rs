@@ -1,4 +1,4 @@
-//! The panels of the rail, and the views that take the scene's place. Each keeps its state, reads the run while it is open, and draws itself.
+//! The panels of the rail and the views that replace the scene. Each holds its own state, reads the run while open, and renders itself.
 
 pub(crate) mod alternatives;
 pub(crate) mod client_configs;
@@ -56,17 +56,17 @@ pub(crate) struct Panels {
 }
 
 impl Panels {
-    /// Does what takes longer than a frame, a little in each; true if there is something new to show.
+    /// Advances background work that is spread over several frames. Returns true if there is something new to render.
     pub(crate) fn frame(&mut self, screen: &mut Screen) -> bool {
         self.what_if.count(screen) | self.alternatives.advance(screen) | self.questions.follow(screen) | self.questions.try_one(screen)
     }
 
-    /// Follows what just happened in the run.
+    /// Updates the open question with the latest events of the run.
     pub(crate) fn follow(&mut self, screen: &mut Screen) {
         _ = self.questions.follow(screen);
     }
 
-    /// Reads the run into what is open, `passed` real microseconds after the last time; 0 after an act.
+    /// Refreshes the open panels from the run. `passed` is the real microseconds since the last refresh, or 0 after an action.
     pub(crate) fn refresh(&mut self, screen: &mut Screen, passed: i64) {
         self.selection.refresh(screen);
         self.keys.refresh(screen);
@@ -83,7 +83,7 @@ impl Panels {
         screen.run.has_moved = false;
     }
 
-    /// The page of the rail that is open.
+    /// Renders the open page of the rail.
     pub(crate) fn view(&self, screen: &Screen) -> Html {
         let Screen { ui, settings, open, run, .. } = screen;
         let session = run.session.borrow();
@@ -114,7 +114,7 @@ impl Panels {
         }
     }
 
-    /// What stands in the scene's place, if anything does, with the class of the stage.
+    /// Renders the view that replaces the scene, if any, and returns it with the stage's CSS class.
     pub(crate) fn main(&self, screen: &Screen) -> Option<(&'static str, Html)> {
         let Screen { ui, run, .. } = screen;
         Some(match screen.open.main {
@@ -126,12 +126,12 @@ impl Panels {
         })
     }
 
-    /// The name of the real cluster whose past is shown.
+    /// The name of the incident, if one is shown.
     pub(crate) fn past(&self, screen: &Screen) -> Option<Rc<str>> {
         self.incident.name().filter(|_| screen.open.main == MainView::Incident)
     }
 
-    /// The counters of the cluster that the stage is about; none while all is healthy.
+    /// The health counters of the cluster on the stage. `None` for a simulated cluster that is healthy.
     pub(crate) fn health(&self, screen: &Screen) -> Option<Health> {
         if screen.open.main == MainView::Incident {
             return Some(self.incident.health());
@@ -141,7 +141,7 @@ impl Panels {
     }
 }
 
-/// What a page of the rail is called where the rail has tabs.
+/// The tab label for a page of the rail.
 fn name(page: RailPage) -> Word {
     match page {
         RailPage::Reading | RailPage::None => Word::HowToRead,

@@ -1,4 +1,4 @@
-//! A form for a new cluster, and the scenario that it makes.
+//! The form for creating a cluster, with a preview of the generated scenario.
 
 use crate::app::act::{Act, Run};
 use crate::app::ui::{Fields, Ui, icon, number_field, text_field};
@@ -7,7 +7,7 @@ use kafka_playground::text::Word;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
-/// The names of the fields of each topic.
+/// The form field names for each topic.
 const TOPICS: [[&str; 3]; 4] = [
     ["topic-1", "partitions-1", "replication-1"],
     ["topic-2", "partitions-2", "replication-2"],

@@ -1,4 +1,5 @@
-//! The rail: a page above, then events and console, folded until one is asked for; a drawer on tablets, a sheet with tabs on telephones.
+//! The rail (side panel): the open page, then the event log and the console. It is collapsed until needed, and becomes a drawer on tablets
+//! and a tabbed sheet on phones.
 
 use super::forms::SendForm;
 use super::{Panels, name};
@@ -13,7 +14,7 @@ use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// How far the sheet's handle must be swiped to count, in CSS pixels.
+/// How far the sheet's handle must be dragged to count as a swipe.
 const SWIPE: f64 = 36.0;
 
 impl Panels {
@@ -33,11 +34,11 @@ impl Panels {
             Sheet::Full => "is-open is-full",
         };
         let choice = |which: Tab, word: Word| {
-            // Once more: the sheet gets larger. Nothing needs to be dragged.
+            // Tapping the active tab again enlarges the sheet, so dragging is never required.
             let act = if tab == which && sheet != Sheet::Peek { Act::Sheet(sheet.larger()) } else { Act::Tab(which) };
             html! { <button type="button" role="tab" aria-selected={aria(tab == which)} onclick={ui.act(act)}>{ ui.say(word) }</button> }
         };
-        // The console says why a command was refused.
+        // Stay expanded while the console shows why a command was rejected.
         let folded = (open.is_folded() && run.refused.is_none()).then_some("is-folded");
         html! {
             <aside class={classes!("rail", tab_class, extent, folded, open.has_events.then_some("has-events"))} aria-label={ui.say(Word::Details)}>
@@ -65,10 +66,10 @@ impl Panels {
     }
 }
 
-/// The sheet's handle. A tap opens it or makes it one size smaller; a swipe goes either way.
+/// Renders the sheet's handle. A tap opens the sheet or shrinks it by one step; a swipe resizes it in either direction.
 fn handle(ui: &Ui, sheet: Sheet) -> Html {
     let tapped = if sheet == Sheet::Peek { sheet.larger() } else { sheet.smaller() };
-    // A key press comes as a click without a place.
+    // A key press arrives as a click event without a pointer position.
     let onclick = ui.act_of(move |event: MouseEvent| (event.detail() == 0 || way(&event)?.abs() <= SWIPE).then_some(Act::Sheet(tapped)));
     let onpointerup = ui.act_of(move |event: PointerEvent| {
         let way = way(&event)?;
@@ -93,7 +94,7 @@ fn handle(ui: &Ui, sheet: Sheet) -> Html {
     }
 }
 
-/// How far below the handle's middle the pointer is.
+/// The pointer's distance below the middle of the handle, in CSS pixels.
 fn way(event: &MouseEvent) -> Option<f64> {
     let bounds = event.target()?.dyn_into::<Element>().ok()?.get_bounding_client_rect();
     Some(f64::from(event.client_y()) - (bounds.top() + bounds.bottom()) / 2.0)

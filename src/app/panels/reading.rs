@@ -1,4 +1,4 @@
-//! How to read the picture: shown until it is closed or something is selected.
+//! The "How to read" panel, which explains the scene. It is shown until the user closes it or selects something.
 
 use crate::app::ui::{Ui, rich};
 use kafka_playground::text::{Word, how_to_read};
@@ -22,7 +22,7 @@ pub(crate) fn reading(ui: &Ui) -> Html {
     }
 }
 
-/// The last record of the leader's log: the follower is about to get it.
+/// The offset of the last record in the leader's log, which the follower is about to receive.
 const LAST: i32 = 5;
 
 fn figure(ui: &Ui) -> Html {

@@ -1,6 +1,5 @@
-//! What a person does with runs: opens, renames, deletes, copies and saves them.
+//! Handles the user's actions on runs: open, rename, delete, copy and save.
 
-use kafka_playground::world::error::{ScenarioError};
 use super::questions;
 use crate::app::act::{Act, RailPage, Run, Share};
 use crate::app::browser::files;
@@ -12,10 +11,11 @@ use crate::app::ui::{Ui, clock_at};
 use js_sys::Date;
 use kafka_playground::lab::link;
 use kafka_playground::text::{self, Lang, Word, promise};
+use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::script::Script;
 use std::rc::Rc;
 
-/// An open question ends when another run is opened.
+/// Handles an action on a run. Opening another run closes the open question.
 pub(crate) fn act(act: Run, questions: &mut questions::QuestionsState, screen: &mut Screen) {
     let shared = screen.run.session.clone();
     let mut session = shared.borrow_mut();
@@ -62,7 +62,7 @@ pub(crate) fn act(act: Run, questions: &mut questions::QuestionsState, screen: &
             if is_copied {
                 screen.say(text::copied(screen.ui.lang, &copied.at));
             } else {
-                // There it stands to be copied by hand.
+                // The Runs panel shows the text, so the user can copy it manually.
                 screen.open.page(RailPage::Runs);
             }
         }
@@ -72,7 +72,7 @@ pub(crate) fn act(act: Run, questions: &mut questions::QuestionsState, screen: &
     }
 }
 
-/// Copies the link of a run that isn't on the screen, by the instant where it begins.
+/// Copies the link to a run that isn't displayed. `at` is the formatted time at which the link opens.
 pub(super) fn copy_link(link: &str, at: Rc<str>, screen: &Screen) {
     copy(Share::Link, address(link), at, &mut screen.run.session.borrow_mut(), &screen.ui);
 }
@@ -82,7 +82,7 @@ fn copy(what: Share, text: String, at: Rc<str>, session: &mut Session, ui: &Ui) 
     session.runs.shared = Some(Copied { what, text: text.into(), at, is_copied: false });
 }
 
-/// This page's address with a link in it.
+/// This page's URL with `link` as its fragment.
 fn address(link: &str) -> String {
     format!("{}#{link}", page())
 }
@@ -92,7 +92,8 @@ fn page() -> String {
     page.split(['#', '?']).next().unwrap_or_default().to_owned()
 }
 
-/// The address that opens this page with the whole run and its playhead, the HTML that shows it in another page, or its report.
+/// Returns the text to share: a URL that opens the whole run at its playhead, the HTML to embed the run in another page, or the run's
+/// report.
 pub(crate) fn share(session: &Session, what: Share, lang: Lang) -> String {
     let link = link::link(&session.player.lab, session.runs.shared_title(), &session.view);
     match what {
@@ -105,7 +106,7 @@ pub(crate) fn share(session: &Session, what: Share, lang: Lang) -> String {
     }
 }
 
-/// Another run is on the screen, or the list says why not.
+/// Resets the screen for the newly opened run, or shows the error in the Runs panel.
 fn is_open(opened: Result<(), ScenarioError>, screen: &mut Screen) {
     match &opened {
         Ok(()) => screen.begin_again(),
@@ -114,7 +115,7 @@ fn is_open(opened: Result<(), ScenarioError>, screen: &mut Screen) {
     screen.run.session.borrow_mut().runs.error = opened.err();
 }
 
-/// Renews the list, and lets the browser keep what changed.
+/// Saves changes to browser storage and refreshes the list of runs.
 pub(crate) fn refresh(screen: &mut Screen) {
     let mut session = screen.run.session.borrow_mut();
     let is_refused = session.save(false);

@@ -1,4 +1,4 @@
-//! The summary of a run: what the latest outage, or everything until now, did to each client; and how a finished run kept its promises.
+//! The summary panel: how the latest outage or the whole run affected each client, and whether a finished run kept its promises.
 
 mod report;
 
@@ -23,10 +23,10 @@ pub(crate) struct SummaryState {
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct SummaryView {
     of: Of,
-    /// When the latest outage began, and with what.
+    /// The start time of the latest outage, and the commands that caused it.
     outage: Option<(AttrValue, AttrValue)>,
     report: Report,
-    /// What the run had promised.
+    /// The results of the run's promises, if there are any to report.
     promised: Option<ReportView>,
 }
 
@@ -35,7 +35,7 @@ impl SummaryState {
         self.of = of;
     }
 
-    /// Reads on to the playhead.
+    /// Updates the summary up to the playhead.
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         screen.run.overlay.rhythm = None;
         if screen.open.page != RailPage::Summary {
@@ -46,7 +46,7 @@ impl SummaryState {
         screen.run.overlay.rhythm =
             review.as_ref().map(|review| Rc::new(rhythm::read(screen.ui.lang, &review.report, &timeline.axes.axis, timeline.track())));
         let lab = &screen.run.session.borrow().player.lab;
-        // The server's run forgets its beginning, and then the indexes of its commands change.
+        // A live run discards its oldest commands, which invalidates stored command indexes.
         let outage = screen.run.outage.filter(|first| !lab.is_followed() && *first < lab.applied()).or_else(|| outage(lab));
         let first = outage.filter(|_| self.of == Of::Outage).unwrap_or(0);
         let Some(report) = self.summary.follow(lab, first) else { return };
@@ -56,7 +56,7 @@ impl SummaryState {
         set_if_changed(&mut self.view, SummaryView { of: self.of, outage: began, report, promised });
     }
 
-    /// The rail's page.
+    /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         let view = &self.view;
         let choice = |of: Of, words: String| {
@@ -86,7 +86,7 @@ impl SummaryState {
     }
 }
 
-/// What each client went through, by name.
+/// Renders the effects on each client, listed by client name.
 pub(crate) fn clients(ui: &Ui, report: &Report) -> Html {
     let line = |Noted { said, is_trouble }: Noted| html! { <dd class={is_trouble.then_some("bad")}>{ rich(&said) }</dd> };
     let kind = |client: &Client| match client {

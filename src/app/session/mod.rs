@@ -1,9 +1,8 @@
-//! The run that is played, with its speed and those who wait for its answers. The page and its JavaScript API share it.
+//! The session: the run being played, its speed, and the commands that are waiting for output. The page and its JavaScript API share it.
 
 pub(crate) mod live;
 pub(crate) mod runs;
 
-use kafka_playground::world::error::{LineError, ScenarioError};
 use crate::app::browser::panic_report;
 use futures_channel::oneshot;
 use kafka_playground::lab::player::{OPENING, Player, Rate, Typed};
@@ -11,56 +10,57 @@ use kafka_playground::scene::compose::DisplayList;
 use kafka_playground::sim::{Micros, SortedMap};
 use kafka_playground::world::apply::CommandId;
 use kafka_playground::world::command::Command;
+use kafka_playground::world::error::{LineError, ScenarioError};
 use live::{Connection, Live, News};
 use runs::{RunId, Source};
 use std::cell::RefCell;
 use std::rc::Rc;
 
-/// So many steps of the server's run are simulated at once, so that the page stays quick.
+/// The most steps of the server's run that are simulated in one call, so that the page stays responsive.
 const CATCH_UP: usize = 20_000;
 
-/// How the cluster's time runs.
+/// The playback speed of simulated time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Speed {
-    /// As the director decides.
+    /// The director chooses the speed automatically.
     Director,
-    /// As the person decided.
+    /// A fixed speed chosen by the user.
     Fixed(Rate),
 }
 
-/// The lines that a command answers, once the playhead reaches them; cancelled when the run is left before.
+/// Resolves to a command's output lines once the playhead reaches them. It is cancelled if the user leaves the run first.
 pub(crate) type Answer = oneshot::Receiver<Vec<String>>;
 
 pub(crate) struct Session {
     pub player: Player,
     pub speed: Speed,
-    /// The user paused, or prefers no motion. Otherwise the first act in a run starts its time.
+    /// Whether the user paused or prefers reduced motion. Otherwise the first command in a run starts playback.
     pub is_held: bool,
-    /// This run's place among those that can be returned to.
+    /// The current run's identity and the saved runs that the user can return to.
     pub runs: runs::RunsState,
-    /// The cluster of the server that this page comes from.
+    /// The live cluster of the server that serves this page, if any.
     pub live: Option<Live>,
-    /// What is open on the page, for links.
+    /// The open views and panels, serialized for inclusion in links.
     pub view: String,
-    /// The picture on the screen.
+    /// The display list that is currently on the canvas.
     pub drawn: Rc<RefCell<DisplayList>>,
     waiting: Vec<(CommandId, oneshot::Sender<Vec<String>>)>,
 }
 
-/// What became of a typed line.
+/// The result of applying a line that the user typed.
 pub(crate) enum Given {
-    /// There was nothing in it.
+    /// The line contained no command.
     Nothing,
     Command(Answer),
-    /// It made another cluster, which is a run of its own.
+    /// The line created a new cluster, which started a new run.
     Scene,
 }
 
-/// The session is borrowed once a frame, never across an await.
+/// A shared session. It is borrowed once per frame, and never across an `await`.
 pub(crate) type Shared = Rc<RefCell<Session>>;
 
 impl Default for Session {
-    /// The opening scene, run ahead.
+    /// Starts with the opening scene, already simulated and paused.
     fn default() -> Session {
         Session {
             player: opening(),
@@ -76,31 +76,36 @@ impl Default for Session {
 }
 
 fn opening() -> Player {
-    // The scene is the program's own; a test runs it.
-    let mut player = Player::open(OPENING).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("line {line} of the opening scene: {error}"));
+    // The scene is built in and covered by a test, so it can't fail to load.
+    let mut player =
+        Player::open(OPENING).unwrap_or_else(|ScenarioError { line, cause: error }| panic!("line {line} of the opening scene: {error}"));
     player.playing = false;
     player
 }
 
 impl Session {
-    /// Whether time runs, or only waits for the first act.
+    /// Whether the run is playing, or is only waiting for its first command to start playing.
     fn may_play(&self) -> bool {
         let Player { lab, playing, .. } = &self.player;
         *playing || !self.is_held && lab.acts(lab.opening()).next().is_none()
     }
 
-    /// Plays or pauses because the user asks for it.
+    /// Plays or pauses at the user's request.
     pub(crate) fn set_playing(&mut self, is_playing: bool) {
         (self.player.playing, self.is_held) = (is_playing, !is_playing);
     }
 
-    /// Gives a command at the playhead. In the past this starts a branch.
+    /// Applies a command at the playhead, or sends it to the server if the run is live. A command in the past starts a branch.
+    ///
+    /// # Errors
+    /// Fails if the command can't be written as a scenario line, or if the world rejects it.
     pub(crate) fn give(&mut self, command: &Command) -> Result<Answer, LineError> {
-        // Runs are kept and shared as text. A form can make a command that has no line, such as a client with a blank in its name.
+        // Runs are saved and shared as text, but a form can build a command that doesn't parse back, such as a client with a space in its
+        // name.
         let line = command.to_string();
         Command::parse(&line).map_err(LineError::Unreadable)?;
         if let Some(live) = self.live.as_ref().filter(|_| self.player.is_live()) {
-            // The server refuses it for the same reasons, but says them in English alone.
+            // Validate locally: the server would reject the command for the same reasons, but only in English.
             self.player.lab.world().clone().apply(command).map_err(LineError::Refused)?;
             return Ok(live.give(line));
         }
@@ -110,11 +115,11 @@ impl Session {
         let shared = lab.applied();
         let may_play = self.may_play();
         let id = self.player.lab.apply(command).map_err(LineError::Refused)?;
-        // Most commands have their answer only after some time.
+        // Most commands produce their output only after some simulated time, so start playback.
         self.player.playing |= may_play && !matches!(command, Command::Describe(_));
         if let Some(before) = before {
             self.branched(before, shared);
-            // Commands that lay ahead belong to the run that was left, and one of them had this number.
+            // Commands after the playhead belong to the abandoned run, and one of them had this id.
             self.waiting.retain(|(other, _)| *other < id);
         }
         let (tell, answer) = oneshot::channel();
@@ -123,7 +128,7 @@ impl Session {
         Ok(answer)
     }
 
-    /// Does what a typed line asks for.
+    /// Parses and applies a line that the user typed.
     pub(crate) fn line(&mut self, line: &str) -> Result<Given, LineError> {
         Ok(match Player::read(line)? {
             Typed::Nothing => Given::Nothing,
@@ -137,18 +142,18 @@ impl Session {
         })
     }
 
-    /// Tells those who wait for an answer that is here.
+    /// Sends each command output that is now available to its waiting receiver.
     pub(crate) fn tell(&mut self) {
         for (id, tell) in std::mem::take(&mut self.waiting) {
             match self.player.lab.take_answer(id) {
-                // Whoever asked may have stopped waiting.
+                // The receiver may have been dropped.
                 Some(answer) => _ = tell.send(answer),
                 None => self.waiting.push((id, tell)),
             }
         }
     }
 
-    /// Takes back the last act of the person.
+    /// Undoes the user's last action.
     pub(crate) fn undo(&mut self) {
         let before = self.player.lab.clone();
         if self.player.undo().is_some() {
@@ -158,13 +163,13 @@ impl Session {
         }
     }
 
-    /// Nobody will answer the commands that lie ahead of the playhead: their run was left.
+    /// Cancels the pending outputs of commands after the playhead, because their run was abandoned.
     fn forget_ahead(&mut self) {
         let applied = self.player.lab.applied() as u64;
         self.waiting.retain(|(id, _)| id.0 <= applied);
     }
 
-    /// Starts a run of its own at an instant, and plays it.
+    /// Starts a branch at instant `at` and plays it.
     pub(crate) fn branch_at(&mut self, at: Micros) {
         let before = self.player.clone();
         let lab = &mut self.player.lab;
@@ -178,7 +183,7 @@ impl Session {
         self.forget_ahead();
     }
 
-    /// A run was left for a branch that begins at the playhead and has so many of its commands.
+    /// Saves `before` as the parent of a branch that starts at the playhead and shares its first `shared` commands.
     fn branched(&mut self, before: Player, shared: usize) {
         let at = self.player.lab.now();
         let is_live = before.lab.is_followed();
@@ -186,14 +191,14 @@ impl Session {
         self.set_aside(before);
     }
 
-    /// Shows another recording in the place of the present one, which is not kept.
+    /// Replaces the current player without saving its run.
     pub(crate) fn show(&mut self, player: Player) {
         let before = std::mem::replace(&mut self.player, player);
         self.set_aside(before);
         self.waiting.clear();
     }
 
-    /// The server's run goes on while another one is on the screen.
+    /// If `player` follows the server, keeps it running in the background while another run is displayed.
     fn set_aside(&mut self, player: Player) {
         if let Some(live) = &mut self.live {
             live.set_aside(player);
@@ -202,14 +207,14 @@ impl Session {
 
     // ---- the server's cluster
 
-    /// Follows the cluster of the server that this page comes from.
+    /// Starts following the live cluster of the server that serves this page.
     pub(crate) fn follow(&mut self, connection: Rc<Connection>) {
         self.live = Some(Live::new(connection));
         self.runs.recall();
         self.hear();
     }
 
-    /// Takes in what the server has told. True if another run is on the screen now.
+    /// Processes the events received from the server. Returns true if the displayed run was replaced.
     pub(crate) fn hear(&mut self) -> bool {
         let news = self.live.as_mut().map(Live::news).unwrap_or_default();
         let mut is_new = false;
@@ -226,17 +231,17 @@ impl Session {
         is_new
     }
 
-    /// The server's run.
+    /// The player of the server's run, whether it is displayed or in the background.
     fn followed(&mut self) -> Option<&mut Player> {
         if self.player.lab.is_followed() { Some(&mut self.player) } else { self.live.as_mut()?.aside() }
     }
 
-    /// Where applications reach the brokers on the screen; empty if these are only simulated.
+    /// The port on which applications reach each displayed broker. Empty if the displayed run isn't live.
     pub(crate) fn ports(&self) -> SortedMap<i32, u16> {
         self.live.as_ref().filter(|_| self.player.lab.is_followed()).map(Live::ports).unwrap_or_default()
     }
 
-    /// The server sends its whole run: for the first time, or because it was started anew. True if it is on the screen now.
+    /// Loads the server's whole run, which it sends on connecting and after a restart. Returns true if that run is now displayed.
     fn begin_live(&mut self, scenario: &str) -> bool {
         let mut player = match Player::follow(scenario) {
             Ok(player) => player,
@@ -245,7 +250,7 @@ impl Session {
                 return false;
             }
         };
-        // A short run is there at once.
+        // Use a larger budget here, so that a short run appears immediately.
         player.catch_up(10 * CATCH_UP);
         if let Some(followed) = self.followed() {
             *followed = player;
@@ -257,20 +262,23 @@ impl Session {
         true
     }
 
-    /// Simulates what is new in the server's run, as much as fits into a frame.
+    /// Simulates the new part of the server's run, up to one frame's budget of steps.
     pub(crate) fn catch_up(&mut self) {
         if let Some(player) = self.followed() {
             player.catch_up(CATCH_UP);
         }
     }
 
-    /// Begins again with the opening scene.
+    /// Starts again with the opening scene.
     pub(crate) fn start_over(&mut self) {
         self.open(opening(), Source::Opening);
         self.speed = Speed::Director;
     }
 
-    /// Begins a run of another scene. A scene that can't be played changes nothing: the error names its line.
+    /// Starts a new run from a scenario.
+    ///
+    /// # Errors
+    /// Returns the line number and error if the scenario can't be played. The session is then unchanged.
     pub(crate) fn load(&mut self, scene: &str, source: Source) -> Result<(), ScenarioError> {
         let mut player = Player::open(scene)?;
         player.playing = self.may_play();
@@ -278,31 +286,31 @@ impl Session {
         Ok(())
     }
 
-    /// Shows the run of a link, which was called `title`.
+    /// Shows the run from a link, with the link's `title`.
     pub(crate) fn open_link(&mut self, player: Player, title: &str) {
         self.runs.open_link(&self.player.lab, &player.lab, title);
         self.show(player);
     }
 
-    /// Goes on with another run; the present one can be returned to.
+    /// Switches to a new run. The user can return to the current one.
     pub(crate) fn open(&mut self, player: Player, source: Source) {
         self.runs.leave(&self.player.lab, source);
         self.show(player);
     }
 
-    /// Goes on with a run that was left, where its playhead was.
+    /// Switches back to a saved run, at its saved playhead.
     pub(crate) fn return_to(&mut self, run: RunId) -> Result<(), ScenarioError> {
         let is_live = self.runs.live() == Some(run);
         let player = if is_live { self.live.as_mut().and_then(Live::take_back) } else { self.runs.open(run)? };
         let Some(mut player) = player else { return Ok(()) };
-        // All others stand where they were left: time would carry them away from there.
+        // Only the live run plays. Other runs stay paused so that they remain at their saved playhead.
         player.playing = is_live;
         self.runs.return_to(&self.player.lab, run);
         self.show(player);
         Ok(())
     }
 
-    /// Goes on with the run of the last visit, if the browser kept one.
+    /// Restores the run from the last visit, if the browser saved one.
     pub(crate) fn restore(&mut self) {
         if let Some((player, fixed)) = self.runs.restore() {
             self.player = player;
@@ -310,7 +318,8 @@ impl Session {
         }
     }
 
-    /// Lets the browser keep what a reload needs, `at_once` even if that was done a moment ago. True when the browser refuses for the first time.
+    /// Saves the state needed after a reload to browser storage. `at_once` bypasses the rate limit. Returns true the first time that the
+    /// browser refuses.
     pub(crate) fn save(&mut self, at_once: bool) -> bool {
         let fixed = match self.speed {
             Speed::Director => None,

@@ -1,5 +1,5 @@
-//! Under the rack: the sentence of this instant with the explanations before it, and what each shape of a message is. `scene::caption` picks
-//! the sentence, and `text::caption` has its words.
+//! Renders the area below the scene: the current caption, buttons for earlier captions, and the legend of message shapes. `scene::caption`
+//! picks the caption, and `text::caption` words it.
 
 use crate::app::act::Setting;
 use crate::app::act::{Act, Selected, Time};
@@ -13,16 +13,16 @@ use yew::prelude::*;
 #[derive(PartialEq, Properties)]
 pub(crate) struct CaptionProps {
     pub(crate) ui: Ui,
-    /// What happens now.
+    /// What is happening now.
     pub(crate) headline: Rc<Rich>,
-    /// And why.
+    /// The explanation of the headline.
     pub(crate) because: Rc<Rich>,
     pub(crate) why: Option<Question>,
     pub(crate) earlier: Earlier,
     pub(crate) has_background: bool,
-    /// Whether programs outside of the simulation have cards.
+    /// Whether the scene has cards of external applications.
     pub(crate) has_outside: bool,
-    /// Where the sentence stands.
+    /// The caption element.
     pub(crate) place: NodeRef,
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn Caption(props: &CaptionProps) -> Html {
 
 fn legend(ui: &Ui, has_background: bool, has_outside: bool) -> Html {
     let entry = |word: Word, shape: Html| html! { <li class="legend-entry">{ drawn(shape) }{ ui.say(word) }</li> };
-    // Background traffic can be hidden here.
+    // These legend entries are buttons that toggle background traffic.
     let switch = |word: Word, shape: Html| {
         let onclick = ui.act(Act::Set(Setting::Background(!has_background)));
         html! {

@@ -1,4 +1,4 @@
-//! A broker's face at the left of its row: name, state, what it leads, and the power button.
+//! A broker's "face", the header at the left of its row: name, state, the partitions it leads, and the power button.
 
 use super::hit::Hit;
 use super::input::{Focus, tab_index};
@@ -13,7 +13,7 @@ use kafka_playground::scene::view::{BrokerState, BrokerView};
 use kafka_playground::text::{Word, broker_state, leads, led, partition_numbers, power_name, so_many_of, still_leader};
 use yew::prelude::*;
 
-/// How much of its session a healthy broker uses up between two heartbeats by default, in fortieths.
+/// The part of its session timeout that a healthy broker uses between two heartbeats with default settings.
 const USUAL_SILENCE: u8 = 10;
 
 impl Rack<'_> {
@@ -23,7 +23,7 @@ impl Rack<'_> {
         if anatomy.height < 10.0 {
             return Html::default();
         }
-        // A broker without a process that is counted out leads nothing; that it is counted out says more.
+        // A broker that is down and fenced leads nothing, so show "fenced" instead of an empty list.
         let is_counted_out = broker.state == BrokerState::Down && broker.fenced;
         let describe = |list: &str| match broker.state {
             _ if is_counted_out => ui.say(Word::Fenced).to_owned(),
@@ -40,7 +40,7 @@ impl Rack<'_> {
         if let Some(rack) = &broker.rack {
             label = format!("{label}, {} {rack}", ui.say(Word::Rack));
         }
-        // The estimate holds for wide fonts, and the first column has some room to spare.
+        // The width estimate is safe for wide fonts, and the first column has some spare room.
         let room = if layout.fold == Fold::Narrow { 140.0 } else { anatomy.face.w + 10.0 };
         let duty = if width(&duty, Face::Sans, 10.5) <= room { duty } else { describe(&short_list) };
         let Rect { x, y, w, h } = anatomy.face;
@@ -86,12 +86,12 @@ impl Rack<'_> {
         }
     }
 
-    /// The lamp with the state's word.
+    /// Renders the status lamp and the state's name.
     fn state(&self, at: Rect, broker: &BrokerView) -> Html {
         let anatomy = self.layout.anatomy;
         let x = at.x + anatomy.text_x;
         let state = self.ui.say(broker_state(broker.state));
-        // A low row has one line for both, and the lamp tells the state.
+        // A short row has a single line for the rack and the state. The rack gets it, because the lamp already shows the state.
         let has_rack = broker.rack.is_some() && self.layout.zoom == Zoom::Bars;
         let words = if has_rack { self.rack(broker, at.x + anatomy.power.x - x - 15.0) } else { state.to_owned() };
         html! {
@@ -102,21 +102,21 @@ impl Rack<'_> {
         }
     }
 
-    /// The broker's rack, if it has one, in so much room at the largest size that any row has.
+    /// The label of the broker's rack, shortened to fit `room` pixels at the largest font size of any row. Empty if it has no rack.
     fn rack(&self, broker: &BrokerView, room: f64) -> String {
         let Some(rack) = broker.rack.as_deref() else { return String::new() };
         let full = format!("{} {rack}", self.ui.say(Word::Rack));
         if width(&full, Face::Sans, 12.0) <= room { full } else { fitted(rack, Face::Sans, 12.0, room) }
     }
 
-    /// On a telephone the face is one line over the replicas.
+    /// Renders the face for phones, as one line above the replicas.
     fn headline(&self, at: Rect, broker: &BrokerView, duty: String) -> Html {
         let anatomy = self.layout.anatomy;
         let (class, last) = match broker.state {
             BrokerState::Alive => ("text-11 dim detail", duty),
             state => (state_class(state), self.ui.say(broker_state(state)).to_owned()),
         };
-        // The port says nothing that a rack would not say better.
+        // Show the rack instead of the port if there is one, because it is more informative.
         let room = anatomy.power.x - 16.0 - anatomy.text_x - width("broker-0000 ", Face::Strong, 12.0) - width(&last, Face::Sans, 11.0);
         let more = if broker.rack.is_some() { format!(" {}", self.rack(broker, room)) } else { port(broker) };
         html! {
@@ -131,12 +131,12 @@ impl Rack<'_> {
         }
     }
 
-    /// The class of a state that the broker doesn't have in the run beside this one.
+    /// The CSS class that highlights the broker's state if it differs in the side-by-side run.
     fn state_differs(&self, broker: &BrokerView) -> Option<&'static str> {
         self.differs.filter(|differs| differs.brokers.contains(&broker.id)).map(|_| "is-different")
     }
 
-    /// Where there is a single partition, its replica's role stands beside the broker's name.
+    /// Renders the face for a scene with a single partition: the broker's name, followed by its replica's role.
     fn name_and_role(&self, at: Rect, broker: &BrokerView) -> Html {
         let anatomy = self.layout.anatomy;
         let replica = self.view.partitions().next().and_then(|partition| partition.log_on(broker.id));
@@ -193,7 +193,7 @@ impl Rack<'_> {
         let button = Rect { x: at.x + x, y: at.y + y, w, h };
         let (x, y) = (button.middle_x(), button.middle_y());
         let is_down = broker.state == BrokerState::Down;
-        // A finger needs 44; beside the rack's own lines there is room for it in portrait.
+        // A touch target needs 44 pixels. There is room for that only in the portrait layouts.
         let reach = if layout.fold == Fold::Wide || layout.zoom != Zoom::Cells { 18.0 } else { 22.0 };
         html! {
             <g role="gridcell">
@@ -214,7 +214,8 @@ impl Rack<'_> {
         }
     }
 
-    /// The partitions a broker leads, in full and in short: the numbers of an only topic's with runs folded; of several topics, how many of all.
+    /// The partitions that a broker leads, in a long and a short form. With one topic these are ranges of partition numbers; with several,
+    /// a count out of the total.
     fn lead_lists(&self, broker: &BrokerView) -> [String; 2] {
         let (lang, count) = (self.ui.lang, broker.leads.len());
         if count == 0 {

@@ -1,4 +1,4 @@
-//! A consumer group's box, and consumers without one: what each reads, its next offset, its lag.
+//! The cards of consumer groups and of consumers without a group: each consumer's partitions, next offsets and lag.
 
 use super::hit::Hit;
 use super::outside_card::{head, library};
@@ -16,7 +16,7 @@ use yew::prelude::*;
 pub(super) struct GroupCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<GroupView>,
-    /// How much of its members is drawn.
+    /// The level of detail for the members' cards.
     pub(super) card: Card,
     pub(super) selected: Option<Selected>,
 }
@@ -35,7 +35,7 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
             <span class="mono">{ &*view.name }</span>
         </button>
     };
-    // The panel has room for Kafka's own name of the state.
+    // The card says only "rebalancing". The group's panel has room for Kafka's name of the state.
     let state = if is_rebalancing { Word::Rebalances } else { group_state(view.state) };
     let members = html! {
         for member in &view.members {
@@ -66,12 +66,12 @@ pub(super) fn GroupCard(props: &GroupCardProps) -> Html {
     }
 }
 
-/// What a click on a consumer's card selects.
+/// The selection for a click on a consumer's card.
 pub(crate) fn thing(consumer: &ConsumerView) -> Selected {
     if consumer.is_outside { Selected::Outside(consumer.node) } else { Selected::Consumer(consumer.node) }
 }
 
-/// One consumer's card, in a group or alone.
+/// Renders one consumer's card, in a group or on its own.
 pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: Card, is_selected: bool, is_rebalancing: bool) -> Html {
     let select = ui.act(Act::Select(Some(thing(view))));
     let name = html! {
@@ -120,7 +120,7 @@ pub(super) fn consumer(ui: &Ui, view: &ConsumerView, card: Card, is_selected: bo
     }
 }
 
-/// What a consumer reads, as a small table.
+/// Renders a consumer's partitions with their next offsets and lag, as a small table.
 pub(crate) fn positions(ui: &Ui, list: &[PositionView]) -> Html {
     if list.is_empty() {
         return html! { <p class="dim">{ ui.say(Word::NoPartition) }</p> };
@@ -158,7 +158,7 @@ fn failure(ui: &Ui, failed: &NoAnswer) -> Html {
     }
 }
 
-/// A lag: a record square and how many records.
+/// Renders a lag as a record symbol and the number of records.
 fn lag(ui: &Ui, records: i64) -> Html {
     html! {
         <span class={classes!("lag", (records == 0).then_some("detail"))} role="img" aria-label={lag_name(ui.lang, records)}>
@@ -170,7 +170,7 @@ fn lag(ui: &Ui, records: i64) -> Html {
     }
 }
 
-/// Partition numbers with runs folded: `0, 1` or `0–3`.
+/// Formats partition numbers with consecutive numbers as ranges: `0, 1` or `0–3`.
 fn partition_numbers(list: &[PositionView]) -> String {
     if list.is_empty() { "∅".to_owned() } else { number_runs(list.iter().map(|position| position.partition.partition), usize::MAX) }
 }

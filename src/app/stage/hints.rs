@@ -1,4 +1,4 @@
-//! What the stage points out: three things for a newcomer to click, where applications will appear, and the record that a fail-over did not lose.
+//! Annotations on the stage: hints for new users, placeholders for applications, and the callout for a record that survived a failover.
 
 use super::StageProps;
 use super::pieces::rect;
@@ -17,22 +17,22 @@ use kafka_playground::world::fate::OffsetAndEpoch;
 use std::collections::BTreeMap;
 use yew::prelude::*;
 
-/// What a newcomer is shown to click.
+/// The hint that tells a new user what to click.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Hint {
-    /// Nothing any more.
+    /// No hint.
     #[default]
     None,
-    /// Send, and a broker's power: what was not clicked yet.
+    /// Points at the Send button or a broker's power button. A flag is true if that button hasn't been clicked yet.
     Click { send: bool, power: bool },
-    /// The replica that leads next.
+    /// Asks the user to click the replica that will lead next.
     Guess,
-    /// Nothing: the cluster waits for applications, whose cards will stand there.
+    /// Shows placeholder cards while the cluster waits for applications to connect.
     Connect,
 }
 
 impl Hint {
-    /// The next one after so many clicks on Send and on a broker's power.
+    /// The hint to show after the given numbers of clicks on Send and on a power button.
     pub(crate) fn after(clicks: (u32, u32)) -> Hint {
         match clicks {
             (1.., 1..) => Hint::None,
@@ -41,7 +41,7 @@ impl Hint {
     }
 }
 
-/// How often a person clicked Send, and a broker's power button, as far as the run tells.
+/// The numbers of clicks on Send and on a broker's power button, as inferred from the run's commands.
 pub(crate) fn clicks(lab: &Lab) -> (u32, u32) {
     let count =
         |is_click: fn(&Command) -> bool| lab.commands().iter().skip(lab.opening()).filter(|given| is_click(&given.command)).count() as u32;
@@ -56,9 +56,9 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
     };
     let (to_send, to_fail) = (ui.say(Word::HintSend), ui.say(Word::HintFail));
     let send = layout.send_hint(bubble_width(to_send)).filter(|_| has_send);
-    // One hint at a time.
+    // Show one hint at a time.
     let has_power = has_power && !has_send;
-    // Any broker that runs will do where there is no room beside the one that matters.
+    // If the hint doesn't fit beside the preferred broker, point at any running broker.
     let runs = |row: &usize| props.view.brokers.get(*row).is_some_and(|broker| broker.state != BrokerState::Down);
     let rows = next_leader(props, node_index).into_iter().chain(0..layout.rows.len()).filter(runs);
     let power = rows.filter(|_| has_power).find_map(|row| layout.power_hint(row, bubble_width(to_fail)));
@@ -77,7 +77,7 @@ pub(super) fn hints(props: &StageProps, node_index: &NodeIndex) -> Html {
     }
 }
 
-/// A dashed card where an application will appear.
+/// Renders a dashed placeholder card where an application will appear.
 pub(super) fn expected(at: Rect, word: &'static str) -> Html {
     html! {
         <foreignObject x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)}>
@@ -86,7 +86,7 @@ pub(super) fn expected(at: Rect, word: &'static str) -> Html {
     }
 }
 
-/// The row of the broker that gets the first producer's next record, so that its failure concerns that record.
+/// The row of the broker that will receive the first producer's next record, so that killing it affects that record.
 fn next_leader(props: &StageProps, node_index: &NodeIndex) -> Option<usize> {
     let producer = props.view.producers.first()?;
     let next = props.cards.get(&producer.node).cloned().unwrap_or_default();
@@ -95,7 +95,7 @@ fn next_leader(props: &StageProps, node_index: &NodeIndex) -> Option<usize> {
     node_index.row(topic.partitions.get(partition as usize)?.leader?)
 }
 
-/// Asks who leads next, beside the replica that led.
+/// Renders the hint that asks which replica leads next, beside the former leader.
 fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let StageProps { ui, view, layout, targets, .. } = props;
     let partition = targets.as_ref()?.partition.as_ref()?;
@@ -104,20 +104,20 @@ fn guess(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let word = leader_hint(ui.lang, &partition.to_string());
     let width = bubble_width(&word);
     let x = (lane.middle_x() - width / 2.0).clamp(layout.rack.x, (layout.rack.right() - width).max(layout.rack.x));
-    // A telephone has no room between the rows; the same stands under the rack.
+    // A phone has no room between the rows, and the same question is shown below the scene.
     let is_first = node_index.row(led.broker) == Some(0);
     let (y, tip) = if is_first { (row.bottom() + 14.0, row.bottom() - 2.0) } else { (row.y - 42.0, row.y + 2.0) };
     (layout.fold != Fold::Narrow).then(|| bubble((Rect::new(x, y, width, 28.0), Point::new(lane.middle_x(), tip)), word))
 }
 
-/// How wide a bubble with these words is.
+/// The width of a speech bubble that contains `words`.
 fn bubble_width(words: &str) -> f64 {
     width(words, Face::Strong, 12.0) + 2.0 * BUBBLE_INSET
 }
 
 const BUBBLE_INSET: f64 = 10.0;
 
-/// It has no number: those belong to the steps of "Why?".
+/// Renders a speech bubble. Hints aren't numbered, because numbers on the scene denote the steps of "Why?".
 fn bubble((at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
     let edge = n(if tip.y < at.y { at.y + 0.8 } else { at.bottom() - 0.8 });
     let beak = format!("M{} {edge}L{} {}L{} {edge}", n(tip.x - 6.0), n(tip.x), n(tip.y), n(tip.x + 6.0));
@@ -130,7 +130,7 @@ fn bubble((at, tip): Bubble, words: impl Into<AttrValue>) -> Html {
     }
 }
 
-/// The numbers of the chain that answers "Why?", each beside the node where that happened.
+/// Renders the step numbers of the "Why?" chain, each beside the node where the step happened.
 pub(super) fn numbers(props: &StageProps, node_index: &NodeIndex) -> Html {
     let StageProps { layout, why, .. } = props;
     let mut taken: BTreeMap<NodeId, f64> = BTreeMap::new();
@@ -150,7 +150,7 @@ pub(super) fn numbers(props: &StageProps, node_index: &NodeIndex) -> Html {
     html! { <g aria-hidden="true">{ for why.iter().enumerate().filter_map(number) }</g> }
 }
 
-/// "acked, safe" beside the lane, with a line to the record in the new leader's log.
+/// Renders the "acked, safe" callout beside the lane, with a line to the record in the new leader's log.
 pub(super) fn survivor(props: &StageProps, node_index: &NodeIndex) -> Option<Html> {
     let StageProps { ui, view, layout, survivor, .. } = props;
     let (partition, OffsetAndEpoch { offset, .. }) = survivor.as_ref().filter(|_| layout.zoom == Zoom::Cells)?;
@@ -176,10 +176,9 @@ pub(super) fn survivor(props: &StageProps, node_index: &NodeIndex) -> Option<Htm
     })
 }
 
-/// A callout's height.
 const CALLOUT: f64 = 22.0;
 
-/// The upper edge of a callout over a row, or under it where there is none above, and from where to where its line runs.
+/// Places a callout above a row, or below it for the first row. Returns the y of the callout's top, and the start and end y of its line.
 fn beside_row(layout: &Layout, row: usize) -> Option<(f64, f64, f64)> {
     let at = layout.rows.get(row)?;
     let gap = |upper: usize| layout.rows.get(upper + 1).zip(layout.rows.get(upper)).map_or(30.0, |(below, above)| below.y - above.bottom());

@@ -1,4 +1,4 @@
-//! What a click on the stage hits. The attribute `data-hit` of an element names it.
+//! The click targets on the stage. An element names its target in the `data-hit` attribute.
 
 use crate::app::act::{Act, RailPage, Selected};
 use kafka_playground::kafka::record::{Topic, TopicPartition};
@@ -18,9 +18,9 @@ pub(super) enum Hit {
     Link(NodeId, NodeId),
     Producer(NodeId),
     Consumer(NodeId),
-    /// A program outside of the simulation.
+    /// An external application.
     Outside(NodeId),
-    /// A dashed card where something could be added.
+    /// A dashed placeholder card that opens the Add panel.
     Add,
 }
 
@@ -43,7 +43,7 @@ impl fmt::Display for Hit {
 }
 
 impl Hit {
-    /// Reads what `Display` wrote.
+    /// Parses the format written by `Display`.
     pub(super) fn parse(text: &str) -> Option<Hit> {
         let id = |word: &str| word.parse::<i32>().ok();
         let partition = |topic: &str, number: &str| Some(TopicPartition { topic: topic.into(), partition: id(number)? });
@@ -63,7 +63,7 @@ impl Hit {
         })
     }
 
-    /// What a click asks for; `record` is the one under the pointer.
+    /// The action for a click on this target. `record` is the record under the pointer, if any.
     pub(super) fn act(self, record: Option<OffsetAndEpoch>) -> Act {
         let selected = match self {
             Hit::Power(broker) => return Act::Power(broker),

@@ -1,6 +1,6 @@
-//! Pointer and keyboard on the stage: one handler for everything that stands there.
+//! Pointer and keyboard input on the stage, with one delegated handler for all of its elements.
 //!
-//! Tab reaches one cell of the grid and one link; arrow keys go on from there.
+//! One grid cell and one link are tab stops. The arrow keys move on from there.
 
 use super::hit::Hit;
 use super::links;
@@ -13,17 +13,17 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
 use yew::prelude::*;
 
-/// The least size of what a finger aims at, in CSS pixels.
+/// The minimum size of a touch target.
 const FINGER: f64 = 24.0;
 
-/// A row and a column of the grid: row 0 has the headers, column 0 the brokers' faces.
+/// A row and a column of the grid. Row 0 holds the partition headers, and column 0 the broker headers.
 pub(super) type GridCell = (usize, usize);
 
-/// What arrow keys walk through. The attribute `data-focus` of an element names it.
+/// An element that the arrow keys can focus. The element names it in the `data-focus` attribute.
 #[derive(Clone, Copy)]
 pub(super) enum Focus {
     Cell(GridCell),
-    /// A link by its place among those drawn.
+    /// A link, as an index into the drawn links.
     Link(usize),
 }
 
@@ -37,7 +37,7 @@ impl fmt::Display for Focus {
 }
 
 impl Focus {
-    /// Reads what `Display` wrote.
+    /// Parses the format written by `Display`.
     fn parse(name: &str) -> Option<Focus> {
         let number = |word: &str| word.parse().ok();
         match *name.split('-').collect::<Vec<_>>() {
@@ -48,13 +48,14 @@ impl Focus {
     }
 }
 
-/// The `tabindex` of something that Tab reaches, or arrow keys alone.
+/// The `tabindex` for an element that is either a tab stop or reachable only with the arrow keys.
 pub(super) fn tab_index(is_tab_stop: bool) -> &'static str {
     if is_tab_stop { "0" } else { "-1" }
 }
 
 impl Stage {
-    /// A click hits a message first, then what stands there; true when the lens moved.
+    /// Handles a click. A message in flight takes priority over the static element below it. Returns true if the click moved the visible
+    /// part of the grid.
     pub(super) fn click(&mut self, props: &StageProps, event: &MouseEvent) -> bool {
         let Some(target) = event.target_dyn_into::<Element>() else { return false };
         let is_card = closest(&target, "foreignObject").is_some();
@@ -69,7 +70,7 @@ impl Stage {
                 self.cell = props.layout.grid_position(at);
                 return true;
             }
-            // A key press comes as a click without a place.
+            // A key press arrives as a click event without a pointer position.
             if event.detail() > 0
                 && let Some(message) = props.probe.emit(at)
             {
@@ -78,7 +79,7 @@ impl Stage {
             }
         }
         if let Some(hit) = hit_of(&target) {
-            // A finger can't aim at a small cell: it takes the partition, whose panel has larger ones.
+            // If record cells are too small for touch, select the partition instead. Its panel has larger cells.
             let is_touch = event.dyn_ref::<PointerEvent>().is_some_and(|event| event.pointer_type() == "touch");
             let can_aim = !is_touch || props.layout.slot * props.layout.scale >= FINGER;
             props.ui.on.emit(hit.act(record_of(&target).filter(|_| can_aim)));
@@ -86,7 +87,7 @@ impl Stage {
         false
     }
 
-    /// A key on the stage; true when it moves the focus.
+    /// Handles a key press on the stage. Returns true if it moved the focus.
     pub(super) fn key(&mut self, props: &StageProps, event: &KeyboardEvent) -> bool {
         let Some(target) = event.target_dyn_into::<Element>() else { return false };
         if event.ctrl_key() || event.alt_key() || event.meta_key() {
@@ -111,7 +112,7 @@ impl Stage {
         next.is_some()
     }
 
-    /// Tab comes back to what was focused last, by pointer too; true when that is new.
+    /// Makes the focused element the tab stop, also when it was focused by pointer. Returns true if the tab stop changed.
     pub(super) fn focused(&mut self, event: &FocusEvent) -> bool {
         let focus = event.target_dyn_into::<Element>().and_then(|target| focus_of(&target));
         focus.is_some_and(|focus| self.stop_at(focus))
@@ -126,14 +127,14 @@ impl Stage {
         before != (self.cell, self.link)
     }
 
-    /// Focuses a cell or a link; false when it isn't drawn.
+    /// Focuses a cell or a link. Returns false if it isn't rendered.
     pub(super) fn move_focus(&self, to: Focus) -> bool {
         let found = self.svg.cast::<Element>().and_then(|svg| svg.query_selector(&format!("[data-focus={to}]")).ok().flatten());
         found.and_then(|element| element.dyn_into::<SvgElement>().ok()).is_some_and(|element| element.focus().is_ok())
     }
 }
 
-/// Where a key leads from a cell of the grid.
+/// The grid cell that `key` moves the focus to.
 fn next_cell(key: &str, (row, column): GridCell, (last_row, last_column): GridCell) -> Option<GridCell> {
     let next = match key {
         "ArrowUp" => (row.saturating_sub(1), column),
@@ -144,7 +145,7 @@ fn next_cell(key: &str, (row, column): GridCell, (last_row, last_column): GridCe
         "End" => (row, last_column),
         _ => return None,
     };
-    // Nothing stands where faces and headers cross.
+    // The top left corner has no cell.
     Some(match next {
         (0, 0) if row == 0 => (0, last_column.min(1)),
         (0, 0) => (1, 0),
@@ -152,7 +153,7 @@ fn next_cell(key: &str, (row, column): GridCell, (last_row, last_column): GridCe
     })
 }
 
-/// Where a key leads from one of so many links.
+/// The index of the link that `key` moves the focus to, out of `count` links.
 fn next_link(key: &str, at: usize, count: usize) -> Option<usize> {
     let count = count.max(1);
     match key {
@@ -162,7 +163,7 @@ fn next_link(key: &str, at: usize, count: usize) -> Option<usize> {
     }
 }
 
-/// What a key does to the element that has the focus. Cells answer to Enter, not to the space bar.
+/// The action for a key on the focused element. Grid cells are activated by Enter but not by the space bar.
 fn act_of(props: &StageProps, event: &KeyboardEvent, focus: Option<Focus>, target: &Element) -> Option<Act> {
     let is_click = match (focus, event.key().as_str()) {
         (Some(Focus::Cell((row, _))), "k") => return Some(Act::Power(props.view.brokers.get(row.checked_sub(1)?)?.id)),

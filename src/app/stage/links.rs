@@ -1,4 +1,4 @@
-//! The lines between nodes: neutral while they are as they were set up, marked where something was done to them, each with a handle.
+//! The lines for the network links between nodes. Each has a click handle, and a marker if the link has a fault.
 
 use super::hit::Hit;
 use super::input::{Focus, tab_index};
@@ -13,15 +13,15 @@ use kafka_playground::sim::{Micros, NodeId};
 use kafka_playground::text::{Word, span};
 use yew::prelude::*;
 
-/// What a line runs between.
+/// The kinds of nodes that a line connects.
 #[derive(Clone, Copy, PartialEq)]
 enum Ends {
-    /// A producer or the administrator, and a broker.
+    /// A producer or the admin client, and a broker.
     Producer,
     /// A consumer and a broker.
     Consumer,
     Brokers,
-    /// A controller and a broker or another controller. The rack's dotted rail stands for these: only their marks are drawn.
+    /// A controller and a broker, or two controllers. One dotted line represents all these links, so only their fault markers are drawn.
     Controllers,
 }
 
@@ -30,7 +30,7 @@ impl Ends {
         matches!(self, Ends::Producer | Ends::Consumer)
     }
 
-    /// The class of the stroke, if it has one.
+    /// The CSS class of the line, or `None` if the line isn't drawn.
     fn class(self) -> Option<&'static str> {
         match self {
             Ends::Producer => Some("link"),
@@ -41,23 +41,23 @@ impl Ends {
     }
 }
 
-/// A line as it is drawn.
+/// The geometry of a link's line.
 pub(super) struct Line<'a> {
     link: &'a LinkView,
     ends: Ends,
     path: Path,
-    /// The path runs from the second end to the first.
+    /// Whether the path runs from the link's second end to its first.
     is_reversed: bool,
-    /// It is drawn even when it is as it was set up.
+    /// Whether the line is drawn even if the link has no fault.
     stands: bool,
-    /// The middle of its handle.
+    /// The centre of the click handle.
     handle: Point,
-    /// How far around that a pointer hits it.
+    /// The radius of the handle's hit area.
     reach: f64,
 }
 
 impl<'a> Line<'a> {
-    /// A link's line from one of the ends that its client has.
+    /// Builds a link's line starting at `from`. An external application can have two cards, and so two starting points.
     fn of(link: &'a LinkView, from: End, layout: &Layout, node_index: &NodeIndex) -> Option<Line<'a>> {
         let has_room = layout.zoom <= Zoom::Bars;
         let (ends, path, is_reversed, stands) = match (from, node_index.end(link.to)?) {
@@ -74,7 +74,7 @@ impl<'a> Line<'a> {
         Some(Line { link, ends, path, is_reversed, stands, handle: Point::default(), reach: 12.0 })
     }
 
-    /// Where the handle stands, with `before` others between it and the port.
+    /// The position of the handle, given that `before` other handles are between it and the broker's port.
     fn handle_at(&self, layout: &Layout, before: usize) -> Point {
         if self.ends == Ends::Controllers {
             return self.path.at_length(self.path.length() - 20.0);
@@ -82,12 +82,12 @@ impl<'a> Line<'a> {
         if layout.fold == Fold::Wide || self.ends == Ends::Brokers {
             return self.path.at(0.5);
         }
-        // Portrait: lines share rails, so the handle stands by the port.
+        // In portrait layouts, lines overlap along shared tracks, so the handle is placed near the port.
         let way = if layout.fold == Fold::Narrow && self.is_reversed { 30.0 } else { 10.0 } + 26.0 * before as f64;
         self.path.at_length(if self.is_reversed { way } else { self.path.length() - way })
     }
 
-    /// The share of the path nearest to the handle.
+    /// The fraction of the path's length at which it is closest to the handle.
     fn share_at_handle(&self) -> f64 {
         let distance = |share: &f64| {
             let at = self.path.at(*share);
@@ -98,10 +98,10 @@ impl<'a> Line<'a> {
     }
 }
 
-/// The lines that are drawn, each with its handle.
+/// The lines to draw, each with its handle placed.
 pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &NodeIndex) -> Vec<Line<'a>> {
     let mut found: Vec<Line> = Vec::new();
-    // A program outside that writes and reads has two cards.
+    // An external application that both produces and consumes has two cards.
     let ends = |link: &LinkView| {
         let (end, writer) = (node_index.end(link.from), node_index.writer(link.from));
         end.into_iter().chain(writer.filter(|_| writer != end))
@@ -109,7 +109,7 @@ pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &Nod
     let all = view.links.iter().flat_map(|link| ends(link).map(move |from| (link, from)));
     for (link, from) in all {
         let Some(mut line) = Line::of(link, from, layout, node_index).filter(|line| line.stands || link.changed) else { continue };
-        // In portrait clients share rails to a port: their handles stand one behind another.
+        // In portrait layouts, clients share the track to a port, so their handles are lined up along it.
         let before = found.iter().filter(|other| other.link.to == link.to && other.ends == line.ends).count();
         line.handle = line.handle_at(layout, before);
         found.push(line);
@@ -120,7 +120,7 @@ pub(super) fn lines<'a>(view: &'a ClusterView, layout: &Layout, node_index: &Nod
     found
 }
 
-/// In portrait fingers need large handles: each reaches half the way to the next thing to press.
+/// Enlarges the handles for touch in portrait layouts. Each hit area extends halfway to the nearest other target.
 fn widen_reach(lines: &mut [Line], layout: &Layout) {
     let power = layout.anatomy.power;
     let powers = layout.rows.iter().map(|row| Point::new(row.x + power.middle_x(), row.y + power.middle_y()));
@@ -132,7 +132,7 @@ fn widen_reach(lines: &mut [Line], layout: &Layout) {
     }
 }
 
-/// The plugs in which the lines of programs outside end.
+/// Renders the plug symbols at which the lines of external applications end.
 pub(super) fn plugs(view: &ClusterView, layout: &Layout) -> Html {
     let writers = (0..view.outside.len()).map(|at| layout.client_line(End::Outside(at), 0).at(0.0));
     let readers = view.consumers().enumerate().filter(|(_, consumer)| consumer.is_outside);
@@ -146,7 +146,7 @@ pub(super) fn plugs(view: &ClusterView, layout: &Layout) -> Html {
     }
 }
 
-/// The clients' lines, under the rows.
+/// Renders the clients' lines, which are drawn behind the broker rows.
 pub(super) fn client_lines(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
     html! {
         <g>
@@ -157,7 +157,7 @@ pub(super) fn client_lines(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
     }
 }
 
-/// The rack's own rails, over the rows.
+/// Renders the lines between brokers and controllers, which are drawn in front of the broker rows.
 pub(super) fn rails(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
     html! {
         for line in lines.iter().filter(|line| !line.ends.is_client()) {
@@ -171,16 +171,16 @@ pub(super) fn rails(ui: &Ui, lines: &[Line], layout: &Layout) -> Html {
     }
 }
 
-/// What takes longer than this is drawn slow.
+/// A link with a higher latency than this is drawn as slow.
 const SLOW: Micros = 5_000;
 
-/// A line with what was done to it: a gap where it is cut, how slow or lossy it is.
+/// Renders a line with its faults: a gap if it is cut, and a label with its latency or loss.
 fn stroke(ui: &Ui, line: &Line, layout: &Layout) -> Html {
     let (link, at) = (line.link, line.handle);
     let latency = Some(link.forward.latency.max(link.backward.latency)).filter(|latency| *latency > SLOW);
     let loss = [link.forward.loss, link.backward.loss].into_iter().find(|(lost, _)| *lost > 0);
     let label = latency.map(|us| span(ui.lang, us)).or(loss.map(|(lost, of)| format!("{lost}/{of}")));
-    // On a phone, lines run along the very edge.
+    // Keep the label inside the scene, because on a phone the lines run along its edge.
     let label_x = |label: &str| {
         let half = width(label, Face::Sans, 10.0) / 2.0 + 1.0;
         at.x.min(layout.size.0 - half).max(half)
@@ -210,7 +210,8 @@ fn stroke(ui: &Ui, line: &Line, layout: &Layout) -> Html {
     }
 }
 
-/// Two bars over a gap; one way: a bar and an arrowhead on the stopped side, and one that passes.
+/// Renders the marker of a cut. A full cut is two bars. A one-way cut is a bar with an arrowhead on the blocked side, plus an arrowhead for
+/// the open direction.
 fn cut_mark(line: &Line) -> Html {
     let at = line.handle;
     let heading = line.path.heading(line.share_at_handle());
@@ -236,7 +237,7 @@ fn cut_mark(line: &Line) -> Html {
     }
 }
 
-/// The handles of all lines that are drawn; Tab reaches the one at `tab_stop`.
+/// Renders the handles of all drawn lines. The handle at index `tab_stop` is the tab stop.
 pub(super) fn handles(ui: &Ui, view: &ClusterView, lines: &[Line], tab_stop: usize, selected: &Option<Selected>) -> Html {
     let is_selected = |link: &LinkView| match selected {
         Some(Selected::Link(a, b)) => (link.from, link.to) == (*a, *b) || (link.from, link.to) == (*b, *a),

@@ -1,4 +1,4 @@
-//! The standing scene in SVG: the rack with its columns, the links, the quorum, and the cards of clients.
+//! The static part of the scene in SVG: the grid of brokers and partitions, the links, the controller quorum, and the client cards.
 
 pub(crate) mod caption;
 mod face;
@@ -54,44 +54,44 @@ use web_sys::{Element, ResizeObserver};
 use why::Line;
 use yew::prelude::*;
 
-/// What the cards of producers send next, where a person chose it.
+/// The next record of each producer card, for the producers where the user has chosen it.
 pub(crate) type Cards = BTreeMap<NodeId, NextRecord>;
 
 #[derive(Clone, PartialEq, Properties)]
 pub(crate) struct StageProps {
     pub(crate) ui: Ui,
-    /// What stands.
+    /// The cluster state to draw.
     pub(crate) view: Rc<ClusterView>,
-    /// Where it stands.
+    /// The positions of the scene's elements.
     pub(crate) layout: Rc<Layout>,
     pub(crate) selected: Option<Selected>,
     #[prop_or_default]
     pub(crate) cards: Rc<Cards>,
-    /// The acknowledged record that a fail-over did not lose.
+    /// The acknowledged record that survived a failover.
     #[prop_or_default]
     pub(crate) survivor: Option<(TopicPartition, OffsetAndEpoch)>,
-    /// The chain of what is selected.
+    /// The chain of causes for the selected item.
     #[prop_or_default]
     pub(crate) why: Rc<Vec<Line>>,
-    /// What a row of "What if" supposes.
+    /// The hypothetical failure of the expanded "What if" row.
     #[prop_or_default]
     pub(crate) supposed: Option<Rc<Supposed>>,
-    /// What can be clicked as the answer of a question.
+    /// The items that the user can click to answer a question.
     #[prop_or_default]
     pub(crate) targets: Option<Rc<Targets>>,
-    /// Who may fail in a search.
+    /// The nodes that may fail in a search.
     #[prop_or_default]
     pub(crate) rings: Vec<Ring>,
     #[prop_or_default]
     pub(crate) hint: Hint,
-    /// Which of two runs it shows, if another stands beside it.
+    /// If two runs are shown side by side, the one that this stage shows.
     #[prop_or_default]
     pub(crate) side: Option<Rc<SideView>>,
-    /// The canvas over the stage; the painter's.
+    /// The canvas over the stage, on which `Painter` draws the moving parts.
     pub(crate) canvas: NodeRef,
-    /// Which message is drawn at a point of the scene.
+    /// Returns the id of the message drawn at a point of the scene.
     pub(crate) probe: Callback<Point, Option<u64>>,
-    /// The scene's size in CSS pixels, whenever it changes.
+    /// Receives the scene's size in CSS pixels whenever it changes.
     pub(crate) on_size: Callback<(f64, f64)>,
 }
 
@@ -103,11 +103,11 @@ pub(crate) enum StageMsg {
 
 pub(crate) struct Stage {
     svg: NodeRef,
-    /// The cell of the grid that Tab reaches.
+    /// The grid cell that is the tab stop.
     cell: GridCell,
-    /// The link that Tab reaches, by its place among those drawn.
+    /// The link that is the tab stop, as an index into the drawn links.
     link: usize,
-    /// What gets the focus once it is drawn: through the lens, the next page isn't there before.
+    /// The element to focus after the next render. In a large cluster, its part of the grid may not be rendered yet.
     next_focus: Option<Focus>,
     node_index: NodeIndex,
     observer: Option<(ResizeObserver, Closure<dyn FnMut()>)>,
@@ -211,7 +211,7 @@ impl Component for Stage {
 }
 
 impl Stage {
-    /// Everything that stands around the rack, and the rack itself.
+    /// Renders the broker grid and all static elements around it.
     fn scene(&self, props: &StageProps) -> Html {
         let StageProps { ui, view, layout, selected, .. } = props;
         let lines = links::lines(view, layout, &self.node_index);
@@ -243,7 +243,7 @@ impl Stage {
     }
 }
 
-/// The partitions' lanes under the rows, and the topics' names over them.
+/// Renders the partition lanes behind the broker rows, and the topic names above them.
 fn lanes(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, .. } = props;
     let chosen = chosen_partition(selected);
@@ -267,7 +267,7 @@ fn lanes(props: &StageProps) -> Html {
     }
 }
 
-/// The partition whose lane is tinted.
+/// The partition whose lane is highlighted.
 fn chosen_partition(selected: &Option<Selected>) -> Option<&TopicPartition> {
     match selected {
         Some(Selected::Partition(partition) | Selected::Record(partition, _)) => Some(partition),
@@ -275,17 +275,17 @@ fn chosen_partition(selected: &Option<Selected>) -> Option<&TopicPartition> {
     }
 }
 
-/// The producer that the key S sends with: the selected one, or else the first that runs.
+/// The producer that the S shortcut sends with: the selected one, or else the first that is running.
 pub(crate) fn sender(view: &ClusterView, selected: Option<&Selected>) -> Option<NodeId> {
     match selected {
         Some(Selected::Producer(node)) => Some(*node),
-        // Nobody but itself can send.
+        // The page can't send on behalf of an external application.
         Some(Selected::Outside(_)) => None,
         _ => view.producers.iter().find(|producer| producer.up).map(|producer| producer.node),
     }
 }
 
-/// Programs outside of the simulation that write, or do nothing yet.
+/// Renders the cards of external applications that produce or haven't done anything yet.
 fn outside_cards(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, .. } = props;
     let more = layout.outside.get(view.outside.len()).filter(|_| view.more_outside > 0);
@@ -305,7 +305,7 @@ fn outside_cards(props: &StageProps) -> Html {
     }
 }
 
-/// How far under the rack's upper edge the cards stand in whose place applications will appear, and their height.
+/// The placeholder cards for applications that haven't connected yet: their offset from the top of the broker grid, and their height.
 const AWAITED: (f64, f64) = (36.0, 172.0);
 
 fn producers(props: &StageProps) -> Html {
@@ -347,7 +347,7 @@ fn producers(props: &StageProps) -> Html {
     }
 }
 
-/// Groups with their members, and a box for consumers without a group.
+/// Renders the groups with their members, and a box for consumers without a group.
 fn consumers(props: &StageProps) -> Html {
     let StageProps { ui, view, layout, selected, hint, .. } = props;
     let card = layout.consumer_card;
@@ -390,7 +390,7 @@ fn group_box(at: Rect, fold: Fold, inside: Html) -> Html {
     }
 }
 
-/// A dashed card where something could be added.
+/// Renders a dashed placeholder card that opens the Add panel.
 fn empty_card(at: Rect, word: &'static str) -> Html {
     html! {
         <g class="empty-card" role="button" tabindex="0" aria-label={word} data-hit={Hit::Add.to_string()}>

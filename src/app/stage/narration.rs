@@ -1,4 +1,4 @@
-//! The sentence under the scene: what happens now, and why. The last explanations can be read again.
+//! The state of the caption below the scene, which says what is happening and why. The user can page back through recent captions.
 
 use crate::app::act::Selected;
 use crate::app::browser::prefers;
@@ -18,13 +18,13 @@ use std::rc::Rc;
 use web_sys::Element;
 use yew::NodeRef;
 
-/// Which explanations can be read again, and which one is.
+/// The user's position in the history of captions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Earlier {
     pub(crate) count: usize,
-    /// How many explanations back; 0: the present sentence.
+    /// How many captions back the user has paged. 0 is the current caption.
     pub(crate) back: usize,
-    /// When that happened.
+    /// The instant that the displayed earlier caption describes.
     pub(crate) at: Micros,
 }
 
@@ -33,35 +33,36 @@ pub(crate) struct Narration {
     pub(crate) narrator: Narrator,
     pub(crate) headline: Rc<Rich>,
     pub(crate) because: Rc<Rich>,
-    /// What "Why?" beside it asks.
+    /// The target of the "Why?" button beside the caption.
     pub(crate) why: Option<Question>,
-    /// The acknowledged record that a fail-over did not lose, while the sentence speaks of it.
+    /// The acknowledged record that survived a failover, while the caption mentions it.
     pub(crate) survivor: Option<(TopicPartition, OffsetAndEpoch)>,
     pub(crate) earlier: Earlier,
-    /// Where it stands.
+    /// The caption element.
     pub(crate) place: NodeRef,
-    /// The run is a question's, so the sentence suggests nothing to do.
+    /// Whether the run belongs to a question, in which case captions suggest no actions.
     pub(crate) is_question: bool,
-    /// The visitor's record or the failure that was told last.
+    /// The user's record or the failure that a caption described most recently.
     pub(crate) subject: Option<Selected>,
 }
 
 impl Narration {
-    /// The playhead was moved: the next sentence is shown at once.
+    /// Called after a seek, so that the next caption is shown immediately.
     pub(crate) fn moved(&mut self) {
         self.narrator.moved();
         self.earlier = Earlier::default();
     }
 
-    /// Shows the explanation so many back; 0: the present sentence again.
+    /// Shows the caption from `back` captions ago. 0 returns to the current caption.
     pub(crate) fn reread(&mut self, back: usize) {
         self.earlier.back = back;
         self.narrator.set_aside(None);
     }
 
-    /// Chooses the sentence of this instant.
+    /// Chooses the caption for the current instant.
     pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, cluster: &ClusterView) {
-        // The pointer is on a sentence while it is read, or before a click on "Why?". A question puts the focus there itself.
+        // Hold the caption while it is hovered or focused: the user is reading it or about to click "Why?". Questions are exempt, because
+        // they focus the caption themselves.
         self.narrator.is_held = !self.is_question
             && prefers("(hover: hover)")
             && self.place.cast::<Element>().is_some_and(|place| place.matches(":is(:hover, :focus-within)").unwrap_or(false));
@@ -84,7 +85,7 @@ impl Narration {
         self.say(headline, because);
     }
 
-    /// The earlier explanation that is asked for. Time waits until it is read, and then it gives way to the present one.
+    /// The earlier caption that the user requested, if any. Playback waits for its reading time, and then the current caption returns.
     fn earlier_caption(&mut self, lang: Lang, player: &Player) -> Option<Caption> {
         let happened: Vec<&PastCaption> = self.narrator.past().filter(|past| has_happened(&player.lab, past)).collect();
         let (count, back) = (happened.len(), self.earlier.back);
@@ -103,7 +104,8 @@ impl Narration {
         set_if_changed(&mut self.because, because);
     }
 
-    /// A question shows `words` of its own until an instant, or none. Time waits for them instead of the sentence.
+    /// Registers a question's own caption and the last instant at which it applies, or clears it. Playback then waits for that text instead
+    /// of the normal caption.
     pub(crate) fn recite(&mut self, lang: Lang, words: Option<(&Rich, Micros)>) {
         if self.earlier.back == 0 {
             self.narrator
@@ -112,7 +114,7 @@ impl Narration {
     }
 }
 
-/// Whether an explanation is about this run and lies behind the playhead.
+/// Whether a past caption belongs to this run and precedes the playhead.
 fn has_happened(lab: &Lab, told: &PastCaption) -> bool {
     lab.facts().of_step(told.entry.step).any(|(_, entry)| Rc::ptr_eq(entry, &told.entry))
 }

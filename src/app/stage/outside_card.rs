@@ -1,5 +1,5 @@
-//! The card of a program outside of the simulation: its library, the time since its last ack, and what became of its latest writes. It has no Send
-//! button, because nobody but itself can send.
+//! The card of an external application: its client library, the time since its last ack, and the outcomes of its latest writes. It has no
+//! Send button, because the page can't send on its behalf.
 
 use super::hit::Hit;
 use super::producer_card::one_outcome;
@@ -14,14 +14,14 @@ use kafka_playground::text::{Word, outside};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// How many lines about writes there is room for. An error's name takes one of its own.
+/// How many lines the card has for writes. An error's name takes an extra line.
 const LINES: usize = 4;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct OutsideCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<OutsideView>,
-    /// How much of it is drawn.
+    /// The card's level of detail.
     pub(super) card: Card,
     pub(super) is_selected: bool,
 }
@@ -55,7 +55,7 @@ pub(super) fn OutsideCard(props: &OutsideCardProps) -> Html {
     }
 }
 
-/// The filled head with a plug: what is real wears ink.
+/// Renders the card's header. A solid fill and a plug icon distinguish real applications from simulated clients.
 pub(super) fn head(ui: &Ui, name: Html, state: Option<String>) -> Html {
     html! {
         <div class="client-head outside-head">
@@ -83,7 +83,7 @@ fn last_ack(ui: &Ui, ack: AckView) -> Html {
     }
 }
 
-/// What became of the latest write to each partition, trouble first, in so many lines. Each leads to why.
+/// Renders the outcome of the latest write to each partition in at most `lines` lines, problems first. Clicking an outcome explains it.
 pub(crate) fn writes(ui: &Ui, node: NodeId, list: &[WriteView], lines: usize) -> Html {
     let mut left = lines;
     let has_room = |write: &&WriteView| {

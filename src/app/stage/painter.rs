@@ -10,9 +10,9 @@ use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement, Ht
 
 /// The highest device pixel ratio that the canvas follows.
 const MAX_RATIO: f64 = 2.0;
-/// The size of a digit in the sprite sheet, in CSS pixels.
+/// The width and height of a digit in the sprite sheet.
 const DIGIT: (f64, f64) = (8.0, 14.0);
-/// The colours of digits, one for each line of the sprite sheet.
+/// The colours of digits, one for each row of the sprite sheet.
 const NUMERALS: [Ink; 2] = [Ink::OnRecord, Ink::OnLeader];
 
 pub(crate) struct Painter {
@@ -55,13 +55,14 @@ impl Painter {
         Some(painter)
     }
 
-    /// Reads the theme's colours again.
+    /// Reloads the theme's colours.
     pub(crate) fn theme_changed(&mut self) {
         self.colours = Ink::ALL.iter().map(|ink| self.look_up(*ink).unwrap_or_else(|| "#808080".to_owned())).collect();
         self.scale = 0.0;
     }
 
-    /// A custom property has its final colour only where an element uses it, so this asks an element beside the canvas.
+    /// Resolves a colour through a temporary element beside the canvas, because a CSS custom property has its final colour only where an
+    /// element uses it.
     fn look_up(&self, ink: Ink) -> Option<String> {
         let parent = self.canvas.parent_element()?;
         let probe = self.document.create_element("span").ok()?.dyn_into::<HtmlElement>().ok()?;
@@ -77,7 +78,7 @@ impl Painter {
         self.colours.get(ink as usize).map_or("#808080", String::as_str)
     }
 
-    /// Fits the canvas to its box. Yew must not do this, because setting the size clears the canvas.
+    /// Resizes the canvas to its CSS box. Yew must not do this, because setting the size clears the canvas.
     fn fit(&mut self, scale: f64) {
         let ratio = self.window.device_pixel_ratio().clamp(1.0, MAX_RATIO);
         let (w, h) = (f64::from(self.canvas.client_width()), f64::from(self.canvas.client_height()));
@@ -94,7 +95,7 @@ impl Painter {
         }
     }
 
-    /// How much of the canvas lies above the standing scene, in CSS pixels: a bar over the scene moves it down.
+    /// The distance from the top of the canvas to the top of the SVG scene, in CSS pixels. A banner above the scene increases it.
     fn above(&self) -> f64 {
         let scene = self.canvas.previous_element_sibling();
         scene.map_or(0.0, |scene| scene.get_bounding_client_rect().top() - self.canvas.get_bounding_client_rect().top())
@@ -310,7 +311,7 @@ impl Painter {
         let _ = self.context.set_line_dash(&list);
     }
 
-    /// An offset; from 100 on its last two digits.
+    /// Draws an offset. From 100 on, only its last two digits are drawn.
     fn digits(&self, x: f64, y: f64, number: i64, ink: Ink) {
         let shown = number.rem_euclid(100);
         if number >= 10 { self.sprite_digits(x, y, &[shown / 10, shown % 10], ink) } else { self.sprite_digits(x, y, &[shown], ink) }
@@ -350,7 +351,7 @@ impl Painter {
         }
     }
 
-    /// Moves the labels, and changes their text only when it differs.
+    /// Moves the message labels, and updates their text only if it has changed.
     fn label(&mut self, list: &DisplayList) {
         if self.labels.is_empty() {
             self.find_labels();
@@ -389,7 +390,7 @@ impl Painter {
     }
 }
 
-/// The same colour without opacity: `rgb(1, 2, 3)` as `rgba(1, 2, 3, 0)`.
+/// The fully transparent version of a colour: `rgb(1, 2, 3)` becomes `rgba(1, 2, 3, 0)`.
 fn transparent(colour: &str) -> String {
     match colour.strip_prefix("rgb(").and_then(|c| c.strip_suffix(')')) {
         Some(channels) => ["rgba(", channels, ", 0)"].concat(),

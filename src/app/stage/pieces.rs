@@ -1,40 +1,41 @@
-//! What several parts of the stage are made of.
+//! Small rendering helpers shared by several parts of the stage.
 
 use kafka_playground::kafka::record::{BatchKind, TopicPartition};
 use kafka_playground::scene::layout::Rect;
 use kafka_playground::scene::path::n;
 use yew::prelude::*;
 
-/// A rectangle with round corners.
+/// Renders a rectangle with rounded corners.
 pub(super) fn rect(class: impl Into<Classes>, at: Rect, radius: &'static str) -> Html {
     html! { <rect {class} x={n(at.x)} y={n(at.y)} width={n(at.w)} height={n(at.h)} rx={radius} /> }
 }
 
-/// The word before a client's name, unless the name needs the room.
+/// Renders the client's kind in front of its name, unless the name is too long to leave room.
 pub(super) fn client_kind(kind: &'static str, name: &str) -> Html {
     html! { if name.len() <= 5 { <span class="client-kind">{ kind }{ " " }</span> } }
 }
 
-/// A cross of 8 × 8 by its upper left corner.
+/// Renders an 8 × 8 cross with its top left corner at (`x`, `y`).
 pub(super) fn cross(x: f64, y: f64, class: &'static str) -> Html {
     html! { <path {class} d={format!("M{} {}l8 8m0 -8l-8 8", n(x), n(y))} /> }
 }
 
-/// A partition, or an offset in it such as `orders-0@5`. Where there is too little room, the topic is shortened and the number stays.
+/// Renders a partition's name, optionally with an offset, as in `orders-0@5`. If space is short, the topic is truncated and the number is
+/// kept.
 pub(crate) fn partition_name(partition: &TopicPartition, offset: &str) -> Html {
     let TopicPartition { topic, partition } = partition;
     let number = format!("-{partition}{offset}");
     html! { <span class="partition-name mono" title={format!("{topic}{number}")}><span>{ &**topic }</span>{ number }</span> }
 }
 
-/// The controller's hexagon around its centre.
+/// Renders the controller's hexagon, centred at (`x`, `y`).
 pub(crate) fn hexagon(x: f64, y: f64, size: f64, class: &'static str) -> Html {
     let corners = [(7.8, 4.5), (0.0, 9.0), (-7.8, 4.5), (-7.8, -4.5), (0.0, -9.0), (7.8, -4.5)];
     let corners = corners.map(|(dx, dy)| format!("{} {}", n(x + dx * size), n(y + dy * size)));
     html! { <path {class} d={format!("M{}z", corners.join(" "))} /> }
 }
 
-/// Numbers in ascending order with runs folded, `0, 2–5`; behind the first `most` stands `…`.
+/// Formats ascending numbers with consecutive ones as ranges, as in `0, 2–5`. Anything after the first `most` printed numbers becomes `…`.
 pub(crate) fn number_runs(numbers: impl Iterator<Item = i32>, most: usize) -> String {
     let numbers: Vec<i32> = numbers.collect();
     let runs = numbers.chunk_by(|a, b| a + 1 == *b).flat_map(|run| match run {
@@ -55,7 +56,7 @@ pub(crate) fn number_runs(numbers: impl Iterator<Item = i32>, most: usize) -> St
     text
 }
 
-/// The sign of a transaction's end, which takes an offset like a record.
+/// The symbol for a transaction marker (commit or abort), which occupies an offset like a record. `None` for other batches.
 pub(crate) fn marker(kind: BatchKind) -> Option<&'static str> {
     match kind {
         BatchKind::Commit => Some("✓"),

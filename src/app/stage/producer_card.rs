@@ -1,4 +1,4 @@
-//! A producer's card: its key, how the partition is chosen, Send, "Keep sending", and what became of the last sends.
+//! A producer's card: the key, the partition it maps to, the Send and "Keep sending" controls, and the outcomes of the latest records.
 
 use super::hit::Hit;
 use super::pieces::{client_kind, partition_name};
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The keys a card offers; the last sends without one.
+/// The keys that a card offers. The empty string means no key.
 const KEYS: [&str; 8] = ["apple", "lime", "lemon", "cherry", "plum", "fig", "mango", ""];
 
 impl Default for NextRecord {
@@ -25,7 +25,7 @@ impl Default for NextRecord {
 }
 
 impl NextRecord {
-    /// The topic that it goes to.
+    /// The record's topic: the chosen one if it exists, otherwise the cluster's first topic.
     pub(crate) fn topic<'a>(&self, cluster: &'a ClusterView) -> Option<&'a TopicView> {
         cluster.topics.iter().find(|topic| Some(&topic.name) == self.topic.as_ref()).or(cluster.topics.first())
     }
@@ -36,12 +36,12 @@ pub(super) struct ProducerCardProps {
     pub(super) ui: Ui,
     pub(super) view: Rc<ProducerView>,
     pub(super) next: NextRecord,
-    /// Where it can send to: each topic with its number of partitions.
+    /// The topics that the producer can send to, each with its partition count.
     pub(super) topics: Rc<[(Rc<str>, u32)]>,
-    /// How much of it is drawn.
+    /// The card's level of detail.
     pub(super) card: Card,
     pub(super) is_selected: bool,
-    /// The key S sends its next record.
+    /// Whether the S shortcut sends with this producer.
     pub(super) has_key: bool,
 }
 
@@ -115,14 +115,14 @@ pub(crate) fn partitioner_note(ui: &Ui, producer: &ProducerView) -> Html {
     }
 }
 
-/// Who must have a record before it counts.
+/// Renders the selector for the producer's `acks` setting.
 fn acks(ui: &Ui, view: &ProducerView) -> Html {
     let name = view.name.clone();
     let onchange = ui.act_of(move |event: Event| {
         Some(Act::Configure { of: ConfigOf::Client(name.clone()), name: "acks".into(), value: chosen(&event)?.into() })
     });
     let why = ui.say(Word::AcksWhy);
-    // Never `disabled`: the producer closes for a moment when it is changed, and the field would lose the focus.
+    // Never disable the selector: changing it closes the producer briefly, and a disabled field would lose the focus.
     html! {
         <select class="producer-acks mono" aria-label={format!("acks: {why}")} title={why} {onchange}>
             for acks in ["all", "1", "0"] {
@@ -155,7 +155,7 @@ fn key_field(props: &ProducerCardProps) -> Html {
     }
 }
 
-/// How the partition is chosen. Where there are several topics, this is also where one is.
+/// Renders how the next record's partition is chosen, with a topic selector if there are several topics.
 fn how(props: &ProducerCardProps) -> Html {
     let ProducerCardProps { ui, view, next, topics, .. } = props;
     let chosen = topics.iter().find(|(name, _)| Some(name) == next.topic.as_ref()).or(topics.first());
@@ -190,7 +190,7 @@ fn choose_topic(ProducerCardProps { ui, view, next, .. }: &ProducerCardProps) ->
     ui.act_of(move |event| Some(Act::Next(node, NextRecord { key: key.clone(), topic: Some(chosen(&event)?.into()) })))
 }
 
-/// What became of the last sends. An open transaction takes a line, because nobody knows yet whether its records count.
+/// Renders the outcomes of the latest records. An open transaction takes one of the lines, because its records may still be aborted.
 fn last_sends(ui: &Ui, view: &ProducerView, room: usize) -> Html {
     let is_open = view.transaction == Some(TransactionStatus::InTransaction);
     let room = room - usize::from(is_open);
@@ -208,15 +208,15 @@ fn last_sends(ui: &Ui, view: &ProducerView, room: usize) -> Html {
 pub(crate) struct OutcomesProps {
     pub(crate) ui: Ui,
     pub(crate) list: Vec<(RecordId, OutcomeView)>,
-    /// How many of the last there is room for.
+    /// How many of the latest outcomes to show.
     #[prop_or(3)]
     pub(crate) room: usize,
-    /// Of which records something else became in the run beside this one.
+    /// The records whose outcome differs in the side-by-side run.
     #[prop_or_default]
     pub(crate) differs: BTreeSet<RecordId>,
 }
 
-/// What became of the last records. Which ones stand there doesn't change while somebody points at them.
+/// The outcomes of the latest records. The set of listed records is frozen while the pointer is over the list.
 #[function_component]
 pub(crate) fn Outcomes(OutcomesProps { ui, list, room, differs }: &OutcomesProps) -> Html {
     let place = use_node_ref();
@@ -232,7 +232,8 @@ pub(crate) fn Outcomes(OutcomesProps { ui, list, room, differs }: &OutcomesProps
     }
 }
 
-/// What became of a record, with the question that its state answers to, and whether that differs from the run beside this one.
+/// Renders one record's outcome. Clicking its state explains `question`. `differs` highlights an outcome that differs in the side-by-side
+/// run.
 pub(super) fn one_outcome(ui: &Ui, question: Question, outcome: &OutcomeView, differs: bool) -> Html {
     let at = |partition: &TopicPartition, offset: &Option<i64>| match offset {
         Some(offset) => partition_name(partition, &format!("@{offset}")),
@@ -252,7 +253,7 @@ pub(super) fn one_outcome(ui: &Ui, question: Question, outcome: &OutcomeView, di
         OutcomeView::Lost { partition, offset } => ("is-lost", "✕", at(partition, offset), ui.say(Word::Lost)),
     };
     let why = ui.act(Act::Select(Some(Selected::Why(question))));
-    // There is only room for a word.
+    // The row has room for only one word, so the tooltip explains it.
     let title = match outcome {
         OutcomeView::Unasked { gone: true, .. } => ui.say(Word::GoneWhy),
         OutcomeView::Unasked { .. } => ui.say(Word::UnaskedWhy),

@@ -1,4 +1,4 @@
-//! The control plane: a card for the controllers or ZooKeeper, and the dotted rail from there to every broker.
+//! The control plane: a card for the controllers or ZooKeeper, and the dotted line from it to every broker.
 
 use super::hit::Hit;
 use super::pieces::{cross, hexagon, rect};
@@ -10,7 +10,7 @@ use kafka_playground::scene::view::{BrokerState, ClusterView, ControllerView};
 use kafka_playground::text::{Word, controller_line, controller_state, zookeeper_line};
 use yew::prelude::*;
 
-/// A line for each voter; beside the producers there is room for one, the active controller.
+/// Renders the card with one line per voter. Layouts other than the wide one have room only for the active controller.
 pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Option<Selected>) -> Html {
     let voters = view.controllers.len();
     let mut shown: Vec<&ControllerView> = view.controllers.iter().collect();
@@ -43,7 +43,7 @@ pub(super) fn card(ui: &Ui, view: &ClusterView, layout: &Layout, selected: &Opti
     }
 }
 
-/// What a controller is doing, as its card says it.
+/// The status text of a controller on the card.
 fn status(ui: &Ui, controller: &ControllerView, voters: usize) -> String {
     let offset = controller.metadata_offset;
     match controller.zookeeper {
@@ -56,9 +56,9 @@ fn status(ui: &Ui, controller: &ControllerView, voters: usize) -> String {
     }
 }
 
-/// A hexagon, of several the leader's filled; a cross without a process.
+/// Renders a controller's symbol: a hexagon, which is filled for the leader of several voters, or a cross if the controller is down.
 fn sign(controller: &ControllerView, at: Rect, is_first: bool, voters: usize) -> Html {
-    // Lines below the first have less room, and so has a phone's card.
+    // The symbol is smaller in the lines below the first, and on a phone.
     let (y, size) = if is_first && at.h > 30.0 { (at.y + 22.0, 1.0) } else { (at.middle_y(), 0.8) };
     let class = match (controller.up, controller.active) {
         (false, _) => return cross(at.x + 16.0, y - 4.0, "role-down"),
@@ -69,14 +69,14 @@ fn sign(controller: &ControllerView, at: Rect, is_first: bool, voters: usize) ->
     hexagon(at.x + 20.0, y, size, class)
 }
 
-/// The name without the state, where the card has one line.
+/// Renders only the name, for layouts in which the card has a single line.
 fn name_alone(controller: &ControllerView, at: Rect) -> Html {
     html! { <text class="text-11 strong" x={n(at.x + 33.0)} y={n(at.middle_y() + 4.0)}>{ controller.name() }</text> }
 }
 
 fn first_line(ui: &Ui, controller: &ControllerView, at: Rect, voters: usize) -> Html {
     let class = if controller.up { "text-11 dim" } else { "text-11 fault-text" };
-    // What follows the state is a number of the metadata log.
+    // The part after the state is a metadata offset or epoch, which is shown only as a detail.
     let status = status(ui, controller, voters);
     let (state, number) = status.split_at(status.find(" · ").unwrap_or(status.len()));
     html! {
@@ -97,7 +97,7 @@ fn voter(ui: &Ui, controller: &ControllerView, at: Rect) -> Html {
     }
 }
 
-/// The rail from the controller that decides, with a stop at every broker.
+/// Renders the line from the active controller, with a dot at every broker.
 pub(super) fn bus(view: &ClusterView, layout: &Layout) -> Html {
     if layout.fold == Fold::Narrow || layout.zoom > Zoom::Bars || layout.rows.is_empty() {
         return Html::default();

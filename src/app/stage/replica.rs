@@ -1,4 +1,4 @@
-//! A replica's log, where a broker's row and a partition's column cross.
+//! Renders a replica's log, in the grid cell of its broker's row and its partition's column.
 
 use super::hit::Hit;
 use super::input::{Focus, GridCell, tab_index};
@@ -13,19 +13,19 @@ use kafka_playground::text::{Term, Word, behind, replica_name, standing};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Where a replica stands, and how much of it is drawn.
+/// A replica's position in the scene and its level of detail.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Geometry {
     pub(super) zoom: Zoom,
-    /// The row's upper edge.
+    /// The row's top edge.
     pub(super) top: f64,
-    /// Where things stand in the row.
+    /// The positions of the elements within the row.
     pub(super) anatomy: Anatomy,
     /// The lane's left edge and width.
     pub(super) lane: (f64, f64),
-    /// The left edge of the first slot.
+    /// The left edge of the first record slot.
     pub(super) cells: f64,
-    /// A slot's width.
+    /// The width of a record slot.
     pub(super) slot: f64,
     pub(super) slots: usize,
 }
@@ -35,7 +35,7 @@ impl Geometry {
         self.lane.0 + self.lane.1
     }
 
-    /// The upper edge and the height of a log.
+    /// The top edge and the height of the log of a replica with this role.
     fn log(&self, role: Role) -> (f64, f64) {
         let (inset, height) = if role == Role::Leader { self.anatomy.leader } else { self.anatomy.follower };
         (self.top + inset, height)
@@ -48,10 +48,10 @@ pub(super) struct ReplicaProps {
     pub(super) view: Rc<ReplicaView>,
     pub(super) geometry: Geometry,
     pub(super) grid_cell: GridCell,
-    /// The replica's column is selected: followers show numbers too.
+    /// Whether the replica's partition is selected, in which case followers show their offsets too.
     pub(super) is_selected: bool,
     pub(super) is_tab_stop: bool,
-    /// What differs from the run beside this one.
+    /// How the replica differs in the side-by-side run.
     pub(super) differs: Option<Rc<ReplicaDifference>>,
 }
 
@@ -74,9 +74,9 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
         view.in_isr,
     );
     let (inset, height) = geometry.anatomy.strip;
-    // A label must repeat the words that stand in it; a title need not.
+    // An `aria-label` must include the element's visible text, so use a `<title>` where there is visible text.
     let has_words = geometry.zoom == Zoom::Cells;
-    // Elsewhere there is room for a mark on the whole alone.
+    // At the other zoom levels, a difference can only be marked on the replica as a whole.
     let has_words_apart = !has_words && differs.is_some();
     html! {
         <g
@@ -100,7 +100,7 @@ pub(super) fn Replica(props: &ReplicaProps) -> Html {
     }
 }
 
-/// What to say of a replica in a word: that it is out of sync, or else its role.
+/// A one-word description of a replica: its ISR status if it is out of sync, otherwise its role.
 pub(super) fn role_or_standing(view: &ReplicaView) -> Word {
     if view.in_isr || view.role == Role::Leader { role_word(view.role) } else { standing(view.standing) }
 }
@@ -114,7 +114,7 @@ fn role_word(role: Role) -> Word {
     }
 }
 
-/// The log as cells with offsets, and the lines between them.
+/// Renders the log as one cell per offset, with lines for leader epoch boundaries and the high watermark.
 fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, differs: Option<&ReplicaDifference>) -> Html {
     let Geometry { anatomy, cells, slot, slots, top, .. } = geometry;
     let (y, height) = geometry.log(view.role);
@@ -133,7 +133,7 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, 
     };
     let epochs = view.epochs.iter().map(|(_, start)| *start);
     let epochs = epochs.filter(|start| *start > view.base && is_within(*start) && *start > view.start_offset);
-    // The line matters while there are records behind it.
+    // The high watermark is only a detail unless there are uncommitted records after it.
     let is_committed = view.high_watermark == view.end_offset;
     html! {
         <>
@@ -164,7 +164,7 @@ fn records(ui: &Ui, view: &ReplicaView, geometry: &Geometry, is_selected: bool, 
     }
 }
 
-/// How far the leader's log has gone on, in the slots after the last record at `x`, if the words have room there.
+/// Renders how far the replica is behind the leader, in the slots after the log's end at `x`, if the text fits.
 fn far_behind(ui: &Ui, view: &ReplicaView, geometry: &Geometry, x: f64) -> Html {
     let Geometry { anatomy, slot, top, .. } = geometry;
     let x = if view.is_frozen() { x + 4.0 } else { x + slot + 2.0 };
@@ -175,13 +175,13 @@ fn far_behind(ui: &Ui, view: &ReplicaView, geometry: &Geometry, x: f64) -> Html 
     html! { <text class="text-10 dim num" x={n(x)} y={n(top + anatomy.digits)}>{ words }</text> }
 }
 
-/// The replica's role, and where it stands with the controller.
+/// Renders the replica's role and its ISR or ELR status.
 fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
     let (x, y) = (geometry.cells, geometry.top + geometry.anatomy.role);
     let right = geometry.right() - 4.0;
     let role = |class: &'static str, word: Word| html! { <text {class} x={n(x + 13.0)} y={n(y)}>{ ui.say(word) }</text> };
     let is_heir = matches!(view.standing, ReplicaHealth::InElr | ReplicaHealth::LastKnown);
-    // A narrow lane has room for one of both.
+    // A narrow lane has room for only one of the two labels.
     let has_both =
         |role: Word, standing: &str| x + 17.0 + width(ui.say(role), Face::Sans, 11.0) + width(standing, Face::Strong, 10.5) <= right;
     let is_phone = geometry.anatomy.marks == 0.0;
@@ -233,7 +233,7 @@ fn role_line(ui: &Ui, view: &ReplicaView, geometry: &Geometry) -> Html {
     }
 }
 
-/// A record in its slot, with its offset at `baseline`: from 100 on the last two digits.
+/// Renders a record in its slot, with its offset at `baseline`. From 100 on, only the last two digits are shown.
 fn record(cell: &CellView, at: Rect, radius: &'static str, baseline: f64, beside: Option<&'static str>) -> Html {
     let is_lost = cell.mark == Some(CellMark::Truncated);
     let state = if is_lost { Some("is-lost") } else { cell.pending.then_some("is-pending") };
@@ -257,7 +257,7 @@ fn record(cell: &CellView, at: Rect, radius: &'static str, baseline: f64, beside
     }
 }
 
-/// The high watermark's line at `x`, and the numbers under it.
+/// Renders the high watermark's line at `x`, and the offset labels below it.
 fn watermark(view: &ReplicaView, geometry: &Geometry, x: f64, is_selected: bool) -> Html {
     let Geometry { anatomy, slots, .. } = geometry;
     let is_leader = view.role == Role::Leader;
@@ -283,8 +283,8 @@ fn watermark(view: &ReplicaView, geometry: &Geometry, x: f64, is_selected: bool)
     }
 }
 
-/// Under the cells: `HW 5` left of its line, `LEO 6` at the column's end when they differ, and from 100 on the first offset in full, since cells
-/// show the last two digits. What matters less is left out where there is no room for it.
+/// Renders the labels below the cells: `HW 5` left of the watermark's line, `LEO 6` at the column's end if it differs, and from 100 on the
+/// full first offset, because cells show only two digits. Less important labels are omitted if they don't fit.
 fn marks(view: &ReplicaView, geometry: &Geometry, line: f64) -> Html {
     const GAP: f64 = 5.5;
     let y = n(geometry.top + geometry.anatomy.marks);
@@ -294,7 +294,7 @@ fn marks(view: &ReplicaView, geometry: &Geometry, line: f64) -> Html {
     let (left, right, own) = (geometry.cells, geometry.right() - 1.0, measure(&watermark));
     let has_log_end = view.end_offset != view.high_watermark && own + GAP + measure(&log_end) <= right - left;
     let limit = if has_log_end { right - measure(&log_end) - GAP } else { right };
-    // Right of the line where there is no room on the left, and nearer where there is none at all.
+    // Put the label right of the line if it doesn't fit on the left, then clamp it to the available space.
     let end = if line - GAP - own >= left { line - GAP } else { line + GAP + own };
     let end = end.min(limit).max(left + own);
     html! {
@@ -310,7 +310,7 @@ fn marks(view: &ReplicaView, geometry: &Geometry, line: f64) -> Html {
     }
 }
 
-/// The log's length, the high watermark, and what is pending behind it.
+/// Renders the log as a bar: the committed part, the high watermark, and the uncommitted part after it.
 fn bar(view: &ReplicaView, geometry: &Geometry) -> Html {
     let (y, height) = geometry.log(view.role);
     let x = |offset: i64| geometry.cells + (offset - view.base).clamp(0, geometry.slots as i64) as f64 * geometry.slot;
@@ -338,7 +338,7 @@ fn bar(view: &ReplicaView, geometry: &Geometry) -> Html {
     }
 }
 
-/// The role alone.
+/// Renders only the symbol for the replica's role.
 fn glyph(view: &ReplicaView, geometry: &Geometry) -> Html {
     let (x, y) = (geometry.lane.0 + geometry.lane.1 / 2.0, geometry.top + geometry.anatomy.height / 2.0);
     let r = (geometry.lane.1 / 2.0 - 1.0).clamp(2.0, 4.0);

@@ -1,4 +1,4 @@
-//! Dashed rings on the nodes that may fail in a search. A click leaves one out.
+//! Dashed rings around the nodes that may fail in a search. Clicking a ring excludes its node.
 
 use super::targets::place;
 use crate::app::act::{Act, Search};
@@ -19,7 +19,7 @@ pub(crate) struct Ring {
     pub(crate) is_spared: bool,
 }
 
-/// The rings; the search's form offers the same to keyboard and screen reader.
+/// Renders the rings. They are hidden from screen readers, because the search form offers the same choices.
 pub(crate) fn rings(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, rings: &[Ring]) -> Html {
     let ring = |Ring { node, name, is_spared }: &Ring| {
         let (at, power) = (place(view, layout, node_index, &Thing::Node(*node), None)?, layout.anatomy.power);

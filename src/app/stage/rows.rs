@@ -1,4 +1,4 @@
-//! The rack: topics' names, column headers, and a row for each broker.
+//! The broker grid: topic names, partition headers, and a row for each broker.
 
 use super::chosen_partition;
 use super::hit::Hit;
@@ -15,7 +15,7 @@ use kafka_playground::scene::view::{BrokerState, BrokerView, ClusterView, Partit
 use kafka_playground::text::{Term, Word, list, replicas, topic_shape};
 use yew::prelude::*;
 
-/// A topic's headline over its columns: its name, then as much more as there is room for.
+/// Renders a topic's heading above its columns: its name, then as many details as fit.
 pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &Layout, is_selected: bool) -> Html {
     const SIZE: f64 = 12.0;
     let Some(at) = head.text else { return Html::default() };
@@ -63,17 +63,17 @@ pub(super) fn topic_head(ui: &Ui, head: &TopicHead, topic: &TopicView, layout: &
     }
 }
 
-/// The brokers by partitions that a layout has room for.
+/// Renders the grid of brokers by partitions, or the part of it that `layout` covers.
 pub(super) struct Rack<'a> {
     pub(super) ui: &'a Ui,
     pub(super) view: &'a ClusterView,
     pub(super) layout: &'a Layout,
     pub(super) selected: &'a Option<Selected>,
-    /// The cell that Tab reaches.
+    /// The cell that is the tab stop.
     pub(super) tab_stop: GridCell,
-    /// How many rows and columns come before those of the layout: a lens shows some from the middle.
+    /// The indexes of the layout's first row and first column. They can be nonzero for the lens, which magnifies a part of a large grid.
     pub(super) first: (usize, usize),
-    /// What differs from another run, if one stands beside it.
+    /// The differences from the side-by-side run, if there is one.
     pub(super) differs: Option<&'a Difference>,
 }
 
@@ -82,13 +82,13 @@ impl Rack<'_> {
         if self.layout.zoom == Zoom::Pixels { self.field() } else { self.grid() }
     }
 
-    /// The columns by their number in the grid.
+    /// The columns, each with its 1-based index in the whole grid.
     fn columns(&self) -> impl Iterator<Item = (usize, (&Column, &PartitionView))> {
         let before = self.first.1;
         (before + 1..).zip(self.layout.columns.iter().zip(self.view.partitions().skip(before)))
     }
 
-    /// The rows by their number in the grid.
+    /// The rows, each with its 1-based index in the whole grid.
     fn rows(&self) -> impl Iterator<Item = (usize, (Rect, &BrokerView))> {
         let before = self.first.0;
         (before + 1..).zip(self.layout.rows.iter().copied().zip(self.view.brokers.iter().skip(before)))
@@ -130,7 +130,7 @@ impl Rack<'_> {
                 <title>{ label }</title>
                 { rect("hit-area", head, "5") }
                 { match layout.zoom {
-                    // The face names the only partition.
+                    // This layout shows a single partition, so it needs no column header.
                     Zoom::Cells if layout.fold == Fold::Strip => Html::default(),
                     Zoom::Cells => {
                         let differs = self.differs.is_some_and(|differs| differs.partitions.contains(&partition.partition));
@@ -220,7 +220,7 @@ impl Rack<'_> {
             };
             let (grid_cell, is_selected) = ((row, number), chosen == Some(&partition.partition));
             let is_tab_stop = grid_cell == self.tab_stop;
-            // Counted within the layout, so that what has the focus stays when a lens moves on.
+            // The key is relative to the layout, so that the focused element is reused when the lens moves.
             let key = number - self.first.1;
             let differs = self.differs.and_then(|differs| differs.replicas.get(&(broker.id, partition.partition.clone())));
             Some(html! { <Replica {key} {ui} {view} {geometry} {grid_cell} {is_selected} {is_tab_stop} differs={differs.cloned()} /> })
@@ -228,7 +228,8 @@ impl Rack<'_> {
         self.columns().filter_map(replica).collect()
     }
 
-    /// The level of pixels: the whole rack without words, and a lens that opens a part of it at glyphs.
+    /// Renders the pixel zoom level: an overview of the whole grid without text, and a lens that shows a part of it at the glyph zoom
+    /// level.
     fn field(&self) -> Html {
         let Rack { view, layout, .. } = self;
         let bad = self.columns().filter(|(_, (_, partition))| partition.leader.is_none() || partition.is_under_replicated());
@@ -259,7 +260,7 @@ impl Rack<'_> {
         }
     }
 
-    /// A broker's replicas as bars: one path a role, the worst drawn last.
+    /// Renders a broker's replicas as bars, with one path per role. Out-of-sync and offline replicas are drawn last.
     fn pixels(&self, at: Rect, broker: &BrokerView) -> Html {
         let [mut leaders, mut followers, mut others] = [const { String::new() }; 3];
         for (_, (column, partition)) in self.columns() {
@@ -280,7 +281,7 @@ impl Rack<'_> {
         }
     }
 
-    /// Where a lens's rows and columns stand in the whole field.
+    /// The rectangle that this lens covers in the overview.
     fn seen_in(&self, field: &Layout) -> Option<Rect> {
         let (row, column) = self.first;
         let rows = field.rows.get(row..row + self.layout.rows.len())?;
@@ -290,7 +291,7 @@ impl Rack<'_> {
         Some(Rect::new(left.x - 1.0, top.y - 1.0, right.right() - left.x + 2.0, bottom.bottom() - top.y + 2.0))
     }
 
-    /// A lens's first and last partition and broker.
+    /// The lens's title: its first and last partition and broker.
     fn title(&self) -> Option<String> {
         let ((_, (_, from)), (_, (_, to))) = (self.columns().next()?, self.columns().last()?);
         let ((_, (_, top)), (_, (_, bottom))) = (self.rows().next()?, self.rows().last()?);
@@ -303,7 +304,8 @@ impl Rack<'_> {
     }
 }
 
-/// A header with the partition's name, and under it its replicas: a detail, unless one of them is out of sync.
+/// Renders a header with the partition's name and, below it, its replicas. The replicas are shown only as a detail unless the partition is
+/// unhealthy.
 fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool, differs: bool) -> Html {
     let (inset, size, class) = if is_narrow { (4.0, 11.0, "text-11 mono strong") } else { (5.0, 12.0, "text-12 mono strong") };
     let (x, room) = (n(head.x + inset), head.w - 2.0 * inset);
@@ -315,7 +317,7 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
         Some(_) if fits(&ids) => {
             html! { <>if fits(&format!("{kind}{ids}")) { <tspan class="dim">{ kind }</tspan> }{ in_order(partition) }</> }
         }
-        // Where there is no room for which replicas are in sync, their number stands; the label and the panel name them.
+        // If the replica list doesn't fit, show only the ISR's size. The label and the panel list the replicas.
         Some(_) => html! {
             <tspan class={if is_bad { "fault-text" } else { "dim" }}>{ format!("ISR {}/{}", partition.isr.len(), partition.replicas.len()) }</tspan>
         },
@@ -341,7 +343,7 @@ fn named_header(ui: &Ui, head: Rect, partition: &PartitionView, is_narrow: bool,
     }
 }
 
-/// A partition's replicas in the order in which they may lead. Those out of sync are struck out.
+/// Renders a partition's replicas in leader preference order. Out-of-sync replicas are struck through.
 fn in_order(partition: &PartitionView) -> Html {
     let replica = |(at, id): (usize, &i32)| {
         let class = if partition.isr.contains(id) { "dim" } else { "partition-head-out" };
@@ -350,12 +352,12 @@ fn in_order(partition: &PartitionView) -> Html {
     partition.replicas.iter().enumerate().map(replica).collect()
 }
 
-/// Stands under a header's name where there is no room for words.
+/// Renders the mark for an unhealthy partition below its header, where there is no room for text.
 fn bad_mark(x: f64, head: Rect) -> Html {
     html! { <rect class="fill-fault" x={n(x)} y={n(head.y + 24.0)} width="12" height="3" /> }
 }
 
-/// How many partitions a broker leads, at the right end of its row.
+/// Renders the number of partitions that a broker leads, at the right end of its row.
 fn lead_count(at: Rect, count: usize, fold: Fold) -> Html {
     html! {
         <>
@@ -367,7 +369,7 @@ fn lead_count(at: Rect, count: usize, fold: Fold) -> Html {
     }
 }
 
-/// A rectangle as a piece of a path.
+/// A rectangle as SVG path data.
 fn bar(x: f64, y: f64, w: f64, h: f64) -> String {
     format!("M{} {}h{w}v{}h-{w}z", n(x), n(y), n(h), w = n(w.max(1.0)))
 }

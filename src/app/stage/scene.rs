@@ -1,4 +1,4 @@
-//! The picture of the cluster: reads the world into what stands and what flies, lays it out, and paints what moves.
+//! The scene's state: reads the cluster and its messages in flight from the world, lays them out, and paints the moving parts.
 
 use super::painter::Painter;
 use kafka_playground::lab::Lab;
@@ -18,10 +18,10 @@ use yew::{Callback, NodeRef};
 
 /// Kinds of messages that are background traffic.
 const BACKGROUND: &[Kind] = &[Kind::Heartbeat, Kind::Metadata, Kind::Fetch, Kind::Group];
-/// How many moved leaderships are traced at once.
+/// The most leadership changes that are drawn at once.
 const MOVES: usize = 8;
 
-/// Live, a message that arrives sooner is gone after a frame or two: it would only flicker.
+/// In a live run, messages with a shorter flight time are hidden, because they would only flicker.
 const VISIBLE: Micros = 100 * MILLISECOND;
 
 pub(crate) struct Scene {
@@ -32,26 +32,26 @@ pub(crate) struct Scene {
     size: (f64, f64),
     node_index: NodeIndex,
     composer: Composer,
-    /// What flies, as the last look saw it; the painting that follows uses it too.
+    /// The messages in flight as of the last refresh, cached for the next paint.
     pub(crate) flights: Option<Vec<FlightView>>,
     drawn: Rc<RefCell<DisplayList>>,
-    /// Which message is drawn at a point.
+    /// Returns the id of the message drawn at a point.
     pub(crate) probe: Callback<Point, Option<u64>>,
     pub(crate) on_size: Callback<(f64, f64)>,
     pub(crate) canvas: NodeRef,
     painter: Option<Painter>,
 }
 
-/// How the moving things are shown.
+/// Options for painting the moving parts of the scene.
 pub(crate) struct PaintOptions {
-    /// The speed of the cluster's time.
+    /// The playback speed, in millionths of real time.
     pub(crate) rate: u64,
     pub(crate) is_paused: bool,
-    /// As fast as life.
+    /// Whether the run follows a live cluster in real time.
     pub(crate) is_live: bool,
     pub(crate) is_still: bool,
     pub(crate) has_background: bool,
-    /// The message that is selected.
+    /// The id of the selected message.
     pub(crate) selected: Option<u64>,
 }
 
@@ -74,7 +74,7 @@ impl Scene {
         }
     }
 
-    /// Takes the stage's size; false when nothing changed. It has none while another view stands in its place.
+    /// Sets the stage's size and returns whether it changed. A zero width, reported while another view replaces the stage, is ignored.
     pub(crate) fn resize(&mut self, size: (f64, f64)) -> bool {
         let is_new = self.size != size && size.0 >= 1.0;
         if is_new {
@@ -83,7 +83,7 @@ impl Scene {
         is_new
     }
 
-    /// Reads what stands and what flies. How many slots a replica has is known here.
+    /// Reads the cluster state and the messages in flight. Reads again if the new layout changes the number of record slots per replica.
     pub(crate) fn refresh(&mut self, lab: &Lab, fold: Fold, options: ViewOptions) {
         self.memory.follow(lab.facts());
         let slots = self.layout.slots;
@@ -103,7 +103,7 @@ impl Scene {
         self.flights = Some(flights(lab.world()));
     }
 
-    /// The canvas may be another one now, or none.
+    /// Called after each render, which may have replaced or removed the canvas element.
     pub(crate) fn rendered(&mut self) {
         let canvas = self.canvas.cast::<HtmlCanvasElement>();
         if self.painter.as_ref().map(|painter| &painter.canvas) != canvas.as_ref() {
@@ -111,18 +111,18 @@ impl Scene {
         }
     }
 
-    /// Colours have changed.
+    /// Reloads the canvas colours after a theme change.
     pub(crate) fn apply_theme(&mut self) {
         if let Some(painter) = &mut self.painter {
             painter.theme_changed();
         }
     }
 
-    /// Composes and paints what moves at the playhead.
+    /// Composes and paints the moving parts at the playhead.
     pub(crate) fn paint(&mut self, lab: &Lab, options: &PaintOptions) {
         let Some(painter) = &mut self.painter else { return };
         if self.layout.fold == Fold::Strip {
-            // There is no room for messages between its lines.
+            // This layout has no room for messages between its rows.
             return painter.paint(&DisplayList::default(), &self.layout);
         }
         let mut flights = self.flights.take().unwrap_or_else(|| flights(lab.world()));

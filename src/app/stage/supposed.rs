@@ -1,4 +1,4 @@
-//! What the scene shows of a row of "What if": its brokers framed, and under its lane what each partition went through in the fork.
+//! The scene overlay for a "What if" row: frames around the failing brokers, and the simulated impact below each partition's lane.
 
 use crate::app::ui::Ui;
 use kafka_playground::scene::layout::{Fold, Layout, Zoom};
@@ -8,19 +8,19 @@ use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::{Impact, Word};
 use yew::prelude::*;
 
-/// Which brokers would fail, and what the partitions would go through, in the order of the scene's columns.
+/// The brokers that would fail, and the impact on each partition.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Supposed {
     pub(crate) brokers: Vec<i32>,
-    /// What each would go through.
+    /// The impact on each partition, in the order of the scene's columns.
     pub(crate) impacts: Vec<Impact>,
 }
 
 pub(crate) fn supposed(ui: &Ui, view: &ClusterView, layout: &Layout, supposed: &Supposed) -> Html {
     let failing = view.brokers.iter().zip(&layout.rows).filter(|(broker, _)| supposed.brokers.contains(&broker.id));
-    // Elsewhere the tag would cover names; on a phone the open tab says the same.
+    // At other zoom levels the tag would cover names. On a phone, the open tab already says "What if".
     let has_tag = layout.zoom <= Zoom::Bars && layout.fold != Fold::Narrow;
-    // Between the last row and what stands or ends below the rack.
+    // Place the labels between the last row and the elements below the grid.
     let y = n(layout.rack.bottom() + 13.0);
     let fates = layout.columns.iter().zip(&supposed.impacts).map(|(column, impact)| {
         let (lane, room) = (column.lane, column.lane.w - 4.0);

@@ -1,4 +1,4 @@
-//! What can be clicked on the scene as an answer, in dashed frames.
+//! Dashed frames around the items on the scene that the user can click to answer a question.
 
 use crate::app::act::{Act, Questions};
 use crate::app::ui::Ui;
@@ -12,13 +12,13 @@ use yew::prelude::*;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Targets {
-    /// The options that stand on the scene, with their index.
+    /// The answer options that are items on the scene, each with its option index.
     pub(crate) things: Vec<(usize, Thing)>,
-    /// The partition that the question is about: a broker is framed at its replica.
+    /// The partition that the question is about. For a broker option, only its replica of this partition is framed.
     pub(crate) partition: Option<TopicPartition>,
 }
 
-/// The frames; the buttons under the scene say the same to keyboard and screen reader.
+/// Renders the frames. They are hidden from screen readers, because the buttons below the scene offer the same choices.
 pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: &NodeIndex, targets: &Targets) -> Html {
     let frame = |(option, thing): &(usize, Thing)| {
         let at = place(view, layout, node_index, thing, targets.partition.as_ref())?;
@@ -39,7 +39,7 @@ pub(crate) fn targets(ui: &Ui, view: &ClusterView, layout: &Layout, node_index: 
     html! { <g aria-hidden="true">{ for targets.things.iter().filter_map(frame) }</g> }
 }
 
-/// Where a thing stands.
+/// An item's bounding box on the scene. For a broker, `about` narrows it to that partition's replica.
 pub(super) fn place(
     view: &ClusterView,
     layout: &Layout,

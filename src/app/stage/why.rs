@@ -1,4 +1,4 @@
-//! "Why?": the numbered chain that led to what is selected. The same numbers stand on the scene and on the timeline.
+//! "Why?": the numbered chain of causes for the selected item. The scene and the timeline show the same numbers.
 
 use crate::app::act::{Act, Selected, Time};
 use crate::app::ui::{Ui, clock_at, rich};
@@ -12,11 +12,11 @@ use kafka_playground::world::trace::Entry;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// A line of the chain.
+/// One step of a chain of causes, with its sentence.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Line {
     pub(crate) at: Micros,
-    /// Where it happened.
+    /// The node where the step happened.
     pub(crate) node: Option<NodeId>,
     pub(crate) moment: CauseStep,
     told: Sentence,
@@ -27,7 +27,7 @@ impl Line {
         Line { told: moment(lang, world, told), node: told.node(world), at: told.at, moment: told.clone() }
     }
 
-    /// A line of a question's story, or of what set the scene up. Its commands are nobody's acts.
+    /// Builds a line for a step of a question's scenario or of the scene's setup. Its commands aren't attributed to the user.
     pub(crate) fn of_story(lang: Lang, world: &World, told: &CauseStep) -> Line {
         let line = Line::new(lang, world, told);
         match &told.what {
@@ -41,24 +41,24 @@ impl Line {
     }
 }
 
-/// The chain of what is selected. It is searched again only when something happened that may change it.
+/// The chain of causes for the selected item. It is recomputed only after a fact that may change it.
 #[derive(Default)]
 pub(crate) struct Chain {
     pub(crate) lines: Rc<Vec<Line>>,
-    /// The run is a question's.
+    /// Whether the run belongs to a question.
     pub(crate) is_story: bool,
     selected: Option<Selected>,
     question: Option<Question>,
-    /// What a question was about that has just been decided; a partition's chain then ends with the fact that decided it. Of other things, the
-    /// question itself tells more.
+    /// The subject of a question that has just been decided. For a partition, it includes the deciding fact, with which the chain ends.
+    /// Other subjects get no chain, because the question explains them better.
     outcome: Option<(Selected, Option<Rc<Entry>>)>,
     lang: Lang,
-    /// How far the run was read.
+    /// How far the run's facts have been read.
     cursor: Cursor,
 }
 
 impl Chain {
-    /// What the selected thing was asked about has just come out.
+    /// Called when a question about the selected item is decided. `outcome` is the number of the deciding fact.
     pub(crate) fn decided(&mut self, lab: &Lab, selected: Option<&Selected>, outcome: Option<u64>) {
         let fact = outcome.and_then(|fact| lab.facts().get(fact)).cloned();
         let fact = fact.filter(|_| matches!(selected, Some(Selected::Partition(_))));
@@ -70,19 +70,19 @@ impl Chain {
         let (facts, all) = (lab.facts(), lab.first_facts(usize::MAX));
         let is_same = self.selected.as_ref() == selected && self.lang == lang;
         let read = self.cursor.next(all).filter(|_| is_same);
-        // Its lines lead into the past, where it must not get shorter.
+        // Keep the chain when the playhead moves back: clicking a line seeks into the past, and that must not shorten the chain.
         if read.is_some_and(|read| facts.end() <= read) {
             return;
         }
         let world = lab.world();
         self.outcome.take_if(|(of, _)| Some(&*of) != selected);
-        // A message that has arrived was still sent for its reason.
+        // Keep explaining a selected message after it has arrived.
         let is_gone = is_same && matches!(selected, Some(Selected::Message(_)));
         let question = selected.and_then(|selected| question(world, selected)).map(|question| question.settled(world));
         let question = question.or_else(|| self.question.clone().filter(|_| is_gone));
         let changes = |(_, entry): (u64, &Rc<Entry>)| question.as_ref().is_some_and(|question| question.may_change_by(entry));
         if question != self.question || read.is_none_or(|read| facts.since(read).any(changes)) {
-            // Another run has other facts.
+            // Find the fact by identity, because fact numbers differ between runs.
             let number = |fact: &Rc<Entry>| all.since(0).rev().find(|(_, entry)| Rc::ptr_eq(entry, fact)).map(|(number, _)| number);
             let asked: Vec<Question> = match &self.outcome {
                 Some((_, None)) => Vec::new(),
@@ -122,12 +122,12 @@ pub(crate) fn chain(ui: &Ui, lines: &[Line]) -> Html {
     html! { <ol class="chain" aria-label={ui.say(Word::Why)}>{ for lines.iter().enumerate().map(|line| row(ui, line)) }</ol> }
 }
 
-/// A line of a numbered chain, which leads to its instant.
+/// Renders a numbered line of a chain. Clicking it seeks to its instant.
 pub(crate) fn row(ui: &Ui, line: (usize, &Line)) -> Html {
     row_to(ui, line, Act::Time(Time::At(line.1.at)))
 }
 
-/// The same, where it leads elsewhere.
+/// Renders a numbered line of a chain. Clicking it emits `act`.
 pub(crate) fn row_to(ui: &Ui, (index, line): (usize, &Line), act: Act) -> Html {
     html! {
         <li class={voice_class(line.told.voice)}>
@@ -140,12 +140,12 @@ pub(crate) fn row_to(ui: &Ui, (index, line): (usize, &Line), act: Act) -> Html {
     }
 }
 
-/// A name and what is said about it. Korean needs a colon between them, because the name has no particle.
+/// Renders a subject's name followed by a sentence about it. Korean needs a colon between them, because the name has no particle.
 pub(crate) fn statement(ui: &Ui, who: &str, said: &Rich) -> Html {
     html! { <><b>{ who }</b>{ if who.is_empty() { "" } else { ui.lang.pick(" ", ": ") } }{ rich(said) }</> }
 }
 
-/// The class of whatever somebody says.
+/// The CSS class for a sentence, by the kind of its subject.
 pub(crate) fn voice_class(voice: Voice) -> &'static str {
     match voice {
         Voice::Producer => "voice-producer",

@@ -1,4 +1,4 @@
-//! Two lanes for a run and the one beside it: what became of their records. Only what differs has colour.
+//! Two timeline lanes that compare the record outcomes of a run and its twin. Only the differences are coloured.
 
 use super::lanes::{percent, sign};
 use super::read::{MarkKind, X, kind};
@@ -10,7 +10,7 @@ use kafka_playground::text::Word;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// What became of a record, and whether that differs from the other run.
+/// The outcome of a record, and whether it differs in the other run.
 #[derive(Clone, Debug, PartialEq)]
 struct Beat {
     x: X,
@@ -21,11 +21,11 @@ struct Beat {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Beside {
     lanes: [Vec<Beat>; 2],
-    /// The first difference, with its words.
+    /// The position and label of the first difference.
     first: Option<(X, Rc<str>)>,
 }
 
-/// Both runs on the axis of the first.
+/// Builds the lanes of both runs, on the axis of `own`.
 pub(super) fn read(own: &Timeline, other: &Timeline, first: Option<(Micros, &'static str)>) -> Beside {
     let lane = |of: &Timeline, other: &Timeline| {
         let records = of.marks.iter().filter(|placed| matches!(placed.mark, Mark::Record { .. }));
@@ -43,7 +43,7 @@ pub(super) fn lanes(Beside { lanes, first }: &Beside) -> Html {
     let [own, other] = lanes;
     html! {
         <>
-            // The records' lane, and one above it in the place of the brokers.
+            // The twin uses the records lane. The original run is drawn above it, in place of the brokers lane.
             <svg y="-19" overflow="visible">{ for own.iter().map(beat) }</svg>
             { for other.iter().map(beat) }
             if let Some((x, words)) = first {
@@ -59,5 +59,5 @@ pub(super) fn lanes(Beside { lanes, first }: &Beside) -> Html {
     }
 }
 
-/// What the two lanes are called.
+/// The labels of the two lanes.
 pub(super) const NAMES: [Word; 2] = [Word::RunA, Word::RunB];

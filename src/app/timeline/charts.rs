@@ -1,4 +1,5 @@
-//! Charts over the timeline, on its own folded axis: gauges are steps, meters a bar for each mark. A tall one has its values on its steps.
+//! Charts above the timeline, on the same folded axis. A gauge is a step chart, and a meter has a bar per count. Tall charts label their
+//! steps with values.
 
 use super::lanes::percent;
 use super::read::X;
@@ -11,19 +12,19 @@ use yew::prelude::*;
 pub(crate) struct ChartView {
     pub(crate) name: AttrValue,
     pub(crate) is_meter: bool,
-    /// Whether anything above zero is trouble.
+    /// Whether any value above zero indicates a problem.
     pub(crate) is_trouble: bool,
-    /// How many small charts it is as high as.
+    /// The height, in multiples of a small chart's height.
     pub(crate) rows: usize,
-    /// A gauge's value from there on, or a meter's count there.
+    /// For a gauge, the value from each position onwards. For a meter, the count at each position.
     pub(crate) points: Vec<(X, i64)>,
-    /// Its value at the playhead.
+    /// The value at the playhead.
     pub(crate) now: i64,
-    /// An instant to know about, with its words.
+    /// A highlighted instant and its label.
     pub(crate) mark: Option<(X, AttrValue)>,
 }
 
-/// The charts, top to bottom, with the axis they stand on.
+/// The charts from top to bottom, and their time axis.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ChartsView {
     pub(crate) charts: Vec<ChartView>,
@@ -31,7 +32,7 @@ pub(crate) struct ChartsView {
 }
 
 impl ChartsView {
-    /// How many small charts they are as high as.
+    /// The total height, in multiples of a small chart's height.
     pub(crate) fn rows(&self) -> usize {
         self.charts.iter().map(|chart| chart.rows).sum()
     }
@@ -63,7 +64,7 @@ pub(crate) fn read(metrics: &Metrics, chosen: &[Metric], axis: &Axis, now: Micro
 }
 
 impl ChartView {
-    /// A gauge's value, or how often a meter counted thereabouts.
+    /// A gauge's value at `x`, or the sum of a meter's counts near `x`.
     fn at(&self, x: X) -> i64 {
         if self.is_meter {
             return self.points.iter().filter(|(there, _)| there.abs_diff(x) <= 40).map(|(_, count)| count).sum();
@@ -79,26 +80,27 @@ impl ChartView {
         self.is_trouble.then_some("bad")
     }
 
-    /// Its height in CSS pixels.
+    /// The chart's height in CSS pixels.
     fn height(&self) -> i64 {
         HEIGHT * self.rows as i64
     }
 
-    /// Where a value stands, and how high: its `y` and `height`.
+    /// The `y` and `height` of the bar for a value, in CSS pixels.
     fn room(&self, value: i64) -> (i64, i64) {
         let height = (value * (self.height() - ABOVE * self.rows as i64) / self.highest()).max(3);
         (self.height() - 1 - height, height)
     }
 }
 
-/// A small chart's height in CSS pixels.
+/// The height of a small chart.
 const HEIGHT: i64 = 33;
-/// How much of it is left free above the highest value. A tall chart has two lines of words there.
+/// The space left free above the highest value, per row of height. A tall chart has two lines of text there.
 const ABOVE: i64 = 17;
-/// A step must be so wide for its value to stand on it.
+/// A step is labelled with its value only if it is at least this wide.
 const LABELLED: X = 400;
 
-/// The charts. What lies ahead is veiled, but not in a tall one, which tells of other runs. Their values are those at `looks_at`, or at the playhead.
+/// Renders the charts, showing their values at `looks_at`, or else at the playhead. The part after the playhead is dimmed, except in tall
+/// charts, which show other runs.
 pub(crate) fn charts(view: &ChartsView, head: X, lived: X, looks_at: Option<X>) -> Html {
     let line = |class: &'static str, x: X| html! { <line {class} x1={percent(x)} x2={percent(x)} y1="0" y2="100%" /> };
     let clear = HEIGHT * view.charts.iter().filter(|chart| chart.rows > 1).map(|chart| chart.rows as i64).sum::<i64>();
@@ -160,7 +162,7 @@ fn bars(chart: &ChartView) -> Html {
     chart.points.iter().map(bar).collect()
 }
 
-/// A gauge: each value up to the next.
+/// Draws a gauge: each value extends to the next point.
 fn steps(chart: &ChartView, lived: X) -> Html {
     let step = |(at, (x, value)): (usize, &(X, i64))| {
         let end = chart.points.get(at + 1).map_or(lived, |(next, _)| *next);
@@ -173,7 +175,7 @@ fn steps(chart: &ChartView, lived: X) -> Html {
     chart.points.iter().enumerate().filter(|(_, (_, value))| *value > 0).map(step).collect()
 }
 
-/// The same as one shape, since there can be hundreds of steps. The wide ones have their value.
+/// Draws a gauge as a single path, since there can be hundreds of steps. Wide steps are labelled with their value.
 fn area(chart: &ChartView, lived: X) -> Html {
     let (height, ground) = (chart.height(), chart.height() - 1);
     let path: String = chart.points.iter().map(|(x, value)| format!("H{x}V{}", chart.room(*value).0)).collect();

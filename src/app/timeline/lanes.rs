@@ -1,4 +1,4 @@
-//! The timeline's lanes: the ruler, folded silence, and the marks of people, cluster, brokers and records.
+//! The timeline's lanes: the ruler, folded idle periods, and the marks for the user, the cluster, the brokers and the records.
 
 use super::beside::{self, Beside};
 use super::read::{Interval, Level, Mark, MarkKind, TimelineView, X};
@@ -8,10 +8,10 @@ use kafka_playground::scene::timeline::WIDTH;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// How far behind the run's end the line stands to which skipping leads.
+/// The distance from the end of the run to the line that marks the target of skipping ahead.
 const SKIPPED: X = 600;
 
-/// Where something stands, as a share of the width.
+/// Formats an axis position as a CSS percentage of the width.
 pub(crate) fn percent(x: X) -> String {
     format!("{}.{:02}%", x / 100, x % 100)
 }
@@ -25,7 +25,7 @@ pub(crate) struct LanesProps {
     pub(crate) beside: Option<Rc<Beside>>,
 }
 
-/// What stands still while the playhead moves.
+/// The static part of the timeline: everything that does not move with the playhead.
 #[function_component]
 pub(crate) fn Lanes(LanesProps { view, rhythm, beside }: &LanesProps) -> Html {
     let rows = view.brokers.len();
@@ -97,7 +97,7 @@ fn group(group: &Interval) -> Html {
     }
 }
 
-/// A broker's line, and when it was down. The lines of many brokers would run into each other: then only the outer two are drawn.
+/// A broker's line and its downtimes. With more than five brokers the lines would merge, so only the first and last are drawn.
 fn broker(row: usize, rows: usize, downs: &[(X, X)], lived: X) -> Html {
     let y = if rows <= 1 { 61 } else { 56 + row * 10 / (rows - 1) }.to_string();
     let line = |class: &'static str, from: String, to: X| {
@@ -125,10 +125,11 @@ fn mark(mark: &Mark) -> Html {
     html! { <svg x={percent(mark.x)} overflow="visible">{ sign(mark.kind) }{ mark.label.as_ref().map(label) }</svg> }
 }
 
-/// The numbers of a chain at their instants, people's acts in their own lane; where there is no room, a little later.
+/// Draws the step numbers of a causal chain at their instants, with user commands in their own lane. Overlapping numbers are shifted to the
+/// right.
 pub(super) fn numbers(why: &[(X, bool)], track: u32) -> Html {
     const PITCH: f64 = 17.0;
-    // How far each lane is taken, in CSS pixels.
+    // The first free x coordinate in each lane, in CSS pixels.
     let mut taken = [0.0; 2];
     let number = |(index, (x, is_yours)): (usize, &(X, bool))| {
         let at = f64::from(*x) * f64::from(track) / f64::from(WIDTH);
@@ -144,7 +145,7 @@ pub(super) fn numbers(why: &[(X, bool)], track: u32) -> Html {
     html! { <svg class="timeline-lanes timeline-heads" width="100%" height="100%" aria-hidden="true">{ for why.iter().enumerate().map(number) }</svg> }
 }
 
-/// The sign of a mark, around 0, 44.
+/// The SVG symbol of a mark, in coordinates where (0, 44) is the centre of the cluster lane.
 pub(crate) fn sign(kind: MarkKind) -> Html {
     match kind {
         MarkKind::You => html! {

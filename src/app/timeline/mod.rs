@@ -1,4 +1,4 @@
-//! The timeline and the transport: where the playhead stands, and how fast time runs.
+//! The timeline and the playback controls: the position of the playhead and the playback speed.
 
 mod beside;
 pub(crate) mod charts;
@@ -33,26 +33,26 @@ pub(crate) use transport::Unfolded;
 use view::Timeline;
 use yew::{Html, html};
 
-/// How long before an event skipping stops.
+/// Skipping ahead stops this long before the next event.
 const BEFORE: Micros = MILLISECOND;
-/// A shorter silence is over before anybody could read the button that skips it.
+/// The skip button is only offered for longer idle periods: a shorter one ends before the user can read the button.
 const WORTH_SKIPPING: Micros = 4 * SECOND;
 
-/// A page that is so far behind the server's cluster says so.
+/// The page shows "catching up" when it lags the server's cluster by more than this.
 const BEHIND: Micros = SECOND;
 
-/// How much of a run is shown while a question asks what comes next: nothing behind an instant.
+/// Limits how much of a run is shown while a question asks what happens next: everything after `at` is hidden.
 #[derive(Clone, Copy)]
 pub(crate) struct Horizon {
     facts: usize,
     commands: usize,
     pub(crate) at: Micros,
-    /// Time stands still until there is a guess.
+    /// Whether playback is blocked until the user makes a guess.
     pub(crate) is_asking: bool,
 }
 
 impl Horizon {
-    /// What has happened at a playhead.
+    /// A horizon at the current playhead.
     pub(crate) fn of(lab: &Lab, is_asking: bool) -> Horizon {
         Horizon { facts: lab.happened(), commands: lab.applied(), at: lab.now(), is_asking }
     }
@@ -63,27 +63,28 @@ pub(crate) struct TimelineState {
     chronicle: Chronicle,
     pub(crate) axes: Axes,
     view: Rc<TimelineView>,
-    /// The moments of the run beside this one, and both in two lanes.
+    /// The event history of the twin run.
     twin: Chronicle,
+    /// The two lanes that compare the run with its twin.
     beside: Option<Rc<Beside>>,
-    /// Where the next difference between them is.
+    /// The time of the next difference between the run and its twin.
     difference: Option<Micros>,
     director: Director,
     pub(crate) pace: Pace,
     pub(crate) horizon: Option<Horizon>,
-    /// What the space-time view shows; the playhead runs through both.
+    /// The time ranges shown by the space-time view, which shares its axis and playhead with the timeline.
     pub(crate) close_up: Option<CloseUp>,
-    /// The run is a question's, whose commands are nobody's acts.
+    /// Whether the run belongs to a question, so that its commands were not issued by the user.
     pub(crate) is_story: bool,
 }
 
 impl TimelineState {
-    /// Lets `real` microseconds pass, unless time is paused; true if anything may have changed.
+    /// Advances playback by `real` wall-clock microseconds, unless it is paused. Returns true if anything may have changed.
     pub(crate) fn run(&mut self, session: &mut Session, narrator: &mut Narrator, real: i64) -> bool {
         session.catch_up();
         let player = &mut session.player;
         if !player.playing && !player.is_live() {
-            // The server's cluster goes on meanwhile.
+            // The server's cluster keeps running while the page is paused.
             return self.director.look_ahead(&player.lab) | player.lab.is_followed();
         }
         let fixed = match session.speed {
@@ -94,7 +95,7 @@ impl TimelineState {
         true
     }
 
-    /// Moves the playhead, or changes its pace.
+    /// Applies a playback action: moves the playhead or changes the speed.
     pub(crate) fn act(&mut self, session: &mut Session, time: Time) {
         let player = &mut session.player;
         let lab = &mut player.lab;
@@ -120,7 +121,7 @@ impl TimelineState {
                     lab.seek(at);
                     player.playing = false;
                 } else if let Some(at) = self.director.next_event().filter(|at| time == Time::NextMark && *at > lab.now()) {
-                    // Just before it, so that it is seen; from there, to the event itself.
+                    // Stop just before the event so that the user sees it happen. A second skip goes to the event itself.
                     lab.seek(if at - BEFORE > lab.now() { at - BEFORE } else { at });
                 }
             }
@@ -139,25 +140,25 @@ impl TimelineState {
         }
     }
 
-    /// Whether `]` leads past a silence that is worth skipping.
+    /// Whether the `]` key would skip an idle period longer than `MIN_SKIP_DURATION`.
     fn skips(&self, lab: &Lab) -> bool {
         let has_silence = self.director.next_event().is_some_and(|at| at - lab.now() > WORTH_SKIPPING);
         has_silence && !lab.is_followed() && self.horizon.is_none() && self.axes.adjacent_mark(lab.now(), true).is_none()
     }
 
-    /// Its width in CSS pixels.
+    /// The timeline's width in CSS pixels.
     pub(crate) fn track(&self) -> u32 {
         self.view.track
     }
 
-    /// The playhead was moved by other means than time.
+    /// Call this when the playhead was moved by anything other than playback.
     pub(crate) fn moved(&mut self) {
         self.director.moved();
     }
 
     pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, cluster: &ClusterView, window: f64) {
         let lab = &player.lab;
-        // At a fixed speed only the button that skips silence needs it, and each search copies the world.
+        // At a fixed speed only the skip button needs the look-ahead, and each look-ahead clones the world.
         if self.pace.reason == Reason::Fixed && player.playing {
             self.director.look_ahead(lab);
         }
@@ -174,7 +175,7 @@ impl TimelineState {
         set_if_changed(&mut self.view, read::timeline(lang, &self.axes, track.max(200.0) as u32, next.map(|(broker, ..)| broker), skips));
     }
 
-    /// Reads the run that stands beside this one, if there is one.
+    /// Updates the comparison lanes from the twin run, if there is one.
     pub(crate) fn refresh_beside(&mut self, lang: Lang, now: Micros, pair: Option<&Pair>) {
         self.difference = pair.and_then(|pair| pair.next(now)).map(|next| next.entry.at);
         let Some(pair) = pair else {
@@ -191,7 +192,8 @@ impl TimelineState {
         }
     }
 
-    /// The dock under the stage; `shown` is how many charts a person chose, none while they are hidden. `chain` is that of what is selected.
+    /// Renders the dock below the stage. `shown` is the number of charts that the user chose, or `None` if charts are hidden. `chain` is
+    /// the causal chain of the selection.
     pub(crate) fn view(
         &self,
         ui: &Ui,
@@ -218,7 +220,7 @@ impl TimelineState {
         };
         let is_live = lab.is_followed().then_some(player.is_live());
         let live = (is_live == Some(false)).then(|| clock_at(lab.end_at()));
-        // The style sheet knows the dock's height by how high its charts are.
+        // The style sheet derives the dock's height from this class.
         let height = Some(charts.rows()).filter(|count| *count > 0).map(|count| format!("charts-{count}"));
         // Charts, comparisons and the space-time view refer to the lanes.
         let needs_lanes = height.is_some() || rhythm.is_some() || self.beside.is_some() || self.close_up.is_some();
@@ -259,12 +261,12 @@ impl TimelineState {
     }
 }
 
-/// Whether the server's cluster runs, and no application has connected yet.
+/// Whether the server's cluster is running but no application has connected yet.
 pub(crate) fn is_waiting(player: &Player) -> bool {
     player.is_live() && player.lab.acts(player.opening()).next().is_none() && !player.lab.world().has_been_connected()
 }
 
-/// The line of what a person asked for at this instant, while time is paused and nothing has followed from it yet.
+/// The command that the user issued at the current instant, as text, if playback is paused and the command has had no effect yet.
 pub(crate) fn asked(player: &Player) -> Option<String> {
     let lab = &player.lab;
     let (_, last) = lab.acts(lab.opening()).next_back()?;

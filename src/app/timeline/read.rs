@@ -1,17 +1,16 @@
-//! From the run's timeline to what stands on the page: marks, intervals and words, as far as there is room for them.
+//! Builds the timeline's view model from a run: marks, intervals, and those labels that fit.
 
 use kafka_playground::scene::timeline::{self, PlacedMark, Timeline, WIDTH};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::{Lang, Word, clock_short, span, to_be_fenced};
 use std::rc::Rc;
 
-/// Where something stands on the timeline, in ten-thousandths of its width.
+/// A position on the timeline, in ten-thousandths of its width.
 pub(crate) type X = u32;
 
-/// What a mark stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MarkKind {
-    /// A person's act, with its command.
+    /// A command issued by the user.
     You,
     Election,
     Fence,
@@ -19,15 +18,15 @@ pub(crate) enum MarkKind {
     IsrGrows,
     /// A record was acknowledged.
     Acknowledged,
-    /// A record waits for its acknowledgement.
+    /// A record is waiting for its acknowledgement.
     Pending,
     /// An acknowledged record was lost.
     Lost,
-    /// An election out of sync.
+    /// An unclean leader election.
     Unclean,
-    /// A broker came back.
+    /// A broker rejoined the cluster.
     Back,
-    /// Only words, about an event.
+    /// A text label for an event, without a symbol.
     Title,
 }
 
@@ -35,7 +34,7 @@ pub(crate) enum MarkKind {
 pub(crate) struct Mark {
     pub(crate) x: X,
     pub(crate) kind: MarkKind,
-    /// Words beside it.
+    /// The text beside the mark.
     pub(crate) label: Option<Rc<str>>,
 }
 
@@ -43,11 +42,11 @@ pub(crate) struct Mark {
 pub(crate) struct Interval {
     pub(crate) from: X,
     pub(crate) to: X,
-    /// Its words; empty where there is no room for them.
+    /// Empty if the text does not fit.
     pub(crate) label: Rc<str>,
 }
 
-/// How much of something there was for a while, as a share of the most in percent.
+/// A quantity over a time range. `share` is its percentage of the maximum.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Level {
     pub(crate) from: X,
@@ -56,32 +55,32 @@ pub(crate) struct Level {
     pub(crate) label: Rc<str>,
 }
 
-/// What stands on the timeline.
+/// The timeline's view model.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct TimelineView {
-    /// Its width in CSS pixels.
+    /// The timeline's width in CSS pixels.
     pub(crate) track: u32,
     /// Labels of the ruler.
     pub(crate) ticks: Vec<(X, Rc<str>)>,
-    /// Folded silence, with its length.
+    /// Folded idle periods, labelled with their duration.
     pub(crate) gaps: Vec<Interval>,
     /// Marks of all lanes.
     pub(crate) marks: Vec<Mark>,
-    /// Groups that rebalance.
+    /// The periods in which a group was rebalancing.
     pub(crate) groups: Vec<Interval>,
     /// For each broker, when it was down.
     pub(crate) brokers: Vec<Vec<(X, X)>>,
-    /// How many partitions had no leader, in the lowest lane; a simulation shows its records there.
+    /// The number of leaderless partitions over time, shown in the lowest lane. A simulated run shows its records there instead.
     pub(crate) levels: Vec<Level>,
-    /// How far the run has been lived.
+    /// The position up to which the run has been simulated.
     pub(crate) lived: X,
-    /// What comes next, unless something else does.
+    /// The label of the next expected event (a broker being fenced), unless something intervenes.
     pub(crate) next: Option<Rc<str>>,
-    /// Whether a line shows where skipping leads.
+    /// Whether to draw the line that marks the target of skipping ahead.
     pub(crate) skips: bool,
 }
 
-/// The timeline in words and marks. `width`: its width in CSS pixels; `next`: the broker that will be fenced next.
+/// Builds the view model. `width` is the timeline's width in CSS pixels, and `next` is the broker that will be fenced next.
 pub(crate) fn timeline(lang: Lang, timeline: &Timeline, width: u32, next: Option<i32>, skips: bool) -> TimelineView {
     let track = Track(width);
     let (marks, flags) = marks(timeline, &track);
@@ -107,12 +106,12 @@ pub(crate) fn timeline(lang: Lang, timeline: &Timeline, width: u32, next: Option
 struct Track(u32);
 
 impl Track {
-    /// How much of the axis so many CSS pixels take.
+    /// Converts CSS pixels to axis units.
     fn pixels(&self, pixels: u32) -> X {
         pixels * WIDTH / self.0
     }
 
-    /// How much of the axis words take, when a letter is so many CSS pixels wide, with some room beside them.
+    /// The estimated width of a text in axis units, given the width of a letter and the padding in CSS pixels.
     fn words(&self, words: &str, letter: u32, beside: u32) -> X {
         // A syllable of Hangul is as wide as two Latin letters.
         let letters: u32 = words.chars().map(|c| if c.is_ascii() { 1 } else { 2 }).sum();
@@ -120,10 +119,10 @@ impl Track {
     }
 }
 
-/// The marks, and from where to where each flag of a person's act stands with its words.
+/// Returns the marks, and the range covered by each user command's flag and label.
 fn marks(timeline: &Timeline, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
     let (mut marks, mut flags) = (Vec::<Mark>::new(), Vec::new());
-    // Where the cluster's lane is free, and the first mark of the instant it has come to.
+    // The first free position in the cluster lane, the current instant, and the index of that instant's first mark.
     let (mut free_from, mut instant, mut first) = (0, EPOCH, 0);
     for (at, placed) in timeline.marks.iter().enumerate() {
         let kind = kind(&placed.mark);
@@ -136,7 +135,7 @@ fn marks(timeline: &Timeline, track: &Track) -> (Vec<Mark>, Vec<(X, X)>) {
             label = is_free.then(|| words.into());
             flags.push((x, if is_free { end } else { x + track.pixels(12) }));
         } else if is_of_cluster(placed) {
-            // Several kinds of one instant stand side by side; one kind of one instant is one mark.
+            // Marks of the same instant are merged if they are of the same kind, and placed side by side otherwise.
             if instant != placed.at {
                 (instant, first) = (placed.at, marks.len());
             }

@@ -1,4 +1,4 @@
-//! Two lanes for the report of a run: when acks came and when records were read, with a bar for each time in which that stood still.
+//! Two timeline lanes for a run's report: when acks arrived and when records were read, with a bar for each stall.
 
 use super::lanes::percent;
 use super::read::{Interval, X};
@@ -9,7 +9,7 @@ use kafka_playground::text::promise::stall;
 use kafka_playground::world::account::{Lane, Report, Wait};
 use yew::prelude::*;
 
-/// The size of the words in the bars, in CSS pixels.
+/// The font size of the labels in the bars.
 const FONT: f64 = 11.0;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -26,7 +26,7 @@ pub(crate) struct Rhythm([Beats; 2]);
 pub(crate) fn read(lang: Lang, report: &Report, axis: &Axis, track: u32) -> Rhythm {
     let beats = |lane: &Lane, is_ack: bool| {
         let mut beats: Vec<X> = lane.beats.iter().map(|at| axis.x(*at)).collect();
-        // They need some room between them.
+        // Drop marks that are less than 5 pixels after the previous one.
         let apart = 5 * WIDTH / track.max(1);
         beats.dedup_by(|next, before| *next < *before + apart);
         let stall = |wait: &Wait| {
@@ -41,7 +41,7 @@ pub(crate) fn read(lang: Lang, report: &Report, axis: &Axis, track: u32) -> Rhyt
 }
 
 pub(super) fn lanes(Rhythm(lanes): &Rhythm) -> Html {
-    // They take the places of the cluster's lane and the records'.
+    // The two lanes replace the cluster lane and the records lane.
     let lane = |(beats, y): (&Beats, u32)| {
         let beat = |x: &X| html! { <svg x={percent(*x)} overflow="visible"><rect class="mark-record" x="-1.5" y={y.to_string()} width="3" height="11" rx="1" /></svg> };
         let stall = |stall: &Interval| {

@@ -1,4 +1,4 @@
-//! The transport: play and steps, the clock, the pace and why it is that pace, undo, and the buttons that unfold parts of the page.
+//! The playback controls: play and step buttons, the clock, the speed and the reason for it, undo, and toggles for parts of the page.
 
 use crate::app::act::{Act, Setting, Time};
 use crate::app::ui::{Ui, aria, chosen, icon};
@@ -8,10 +8,10 @@ use kafka_playground::text::{Word, speed};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The speeds a person can fix, in millionths of real time.
+/// The fixed speeds that the user can choose, in millionths of real time.
 const SPEEDS: [Rate; 8] = [1_000, 5_000, 20_000, 100_000, 500_000, 1_000_000, 10_000_000, 100_000_000];
 
-/// Which parts of the page the user has unfolded.
+/// Which parts of the page the user has expanded.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Unfolded {
     pub(crate) details: bool,
@@ -24,24 +24,24 @@ pub(crate) struct TransportProps {
     pub(crate) ui: Ui,
     pub(crate) playing: bool,
     pub(crate) clock: Rc<str>,
-    /// The speed a person fixed; none: the director chooses it.
+    /// The speed that the user chose, or `None` if the director chooses it.
     pub(crate) fixed: Option<Rate>,
-    /// Whether the playhead goes along with the server's cluster; none without one.
+    /// Whether the playhead follows the server's cluster. `None` if there is no server.
     pub(crate) is_live: Option<bool>,
-    /// The present speed.
+    /// The current speed.
     pub(crate) speed: Rate,
-    /// Why it is that speed.
+    /// The reason for the current speed.
     pub(crate) why: Word,
-    /// Whether a person has asked for something that waits for time to go on.
+    /// Whether the user has issued a command that will only take effect when playback resumes.
     pub(crate) has_asked: bool,
-    /// Whether only background traffic lies ahead, up to an event that is known.
+    /// Whether there is only background traffic until the next known event, so that skipping ahead is offered.
     pub(crate) skips: bool,
-    /// The next difference from the run beside this one.
+    /// The time of the next difference from the twin run.
     pub(crate) difference: Option<Micros>,
     pub(crate) can_undo: bool,
-    /// Whether something of this run lies ahead.
+    /// Whether the playhead is before the end of the run.
     pub(crate) in_past: bool,
-    /// How many charts are shown; none: they are hidden.
+    /// How many charts are shown, or `None` if charts are hidden.
     pub(crate) charts: Option<usize>,
     pub(crate) unfolded: Unfolded,
 }

@@ -1,4 +1,4 @@
-//! The timeline: what happened, on the director's folded time; a playhead that can be dragged, clicked and walked by keys.
+//! The timeline component: the run's events on the director's folded time axis, and a playhead that responds to dragging, clicks and keys.
 
 use super::beside::{Beside, NAMES};
 use super::charts::{ChartsView, charts};
@@ -18,42 +18,42 @@ pub(crate) struct TimelineProps {
     pub(crate) ui: Ui,
     pub(crate) view: Rc<TimelineView>,
     pub(crate) charts: Rc<ChartsView>,
-    /// What the lane of commands is called.
+    /// The label of the commands lane.
     pub(crate) acts: Word,
-    /// And the lowest lane.
+    /// The label of the lowest lane.
     pub(crate) records: Word,
-    /// Acks and reads in the place of the cluster and the records.
+    /// If set, lanes of acks and reads replace the cluster and records lanes.
     #[prop_or_default]
     pub(crate) rhythm: Option<Rc<Rhythm>>,
-    /// The records of two runs in the place of the brokers and the records.
+    /// If set, the records of two runs replace the brokers and records lanes.
     #[prop_or_default]
     pub(crate) beside: Option<Rc<Beside>>,
-    /// The instants of a chain that answers "Why?", and whether each was a person's act.
+    /// The position of each step of the causal chain that answers "Why?", and whether the step was a user command.
     pub(crate) why: Rc<Vec<(X, bool)>>,
-    /// The playhead.
+    /// The position of the playhead.
     pub(crate) head: X,
     /// The clock at the playhead.
     pub(crate) clock: Rc<str>,
-    /// The clock of the server's cluster, which has gone on from there.
+    /// The current time of the server's cluster, if it is ahead of the playhead.
     #[prop_or_default]
     pub(crate) live: Option<Rc<str>>,
 }
 
 pub(crate) enum TimelineMsg {
-    /// The pointer takes the playhead along.
+    /// Starts dragging the playhead.
     Down(PointerEvent),
     Move(PointerEvent),
     Up,
     /// The pointer is over the charts.
     Hover(PointerEvent),
-    /// The charts show their values elsewhere; none: at the playhead.
+    /// Moves the chart cursor. `None` returns it to the playhead.
     Look(Option<X>),
 }
 
 pub(crate) struct Timeline {
     track: NodeRef,
     is_held: bool,
-    /// Where the charts show their values, unless at the playhead.
+    /// The position at which the charts show their values. `None` means the playhead.
     looks_at: Option<X>,
 }
 
@@ -122,7 +122,7 @@ impl Component for Timeline {
 }
 
 impl Timeline {
-    /// Where the pointer is.
+    /// The axis position of the pointer.
     fn x(&self, event: &PointerEvent) -> Option<X> {
         let bounds = self.track.cast::<Element>()?.get_bounding_client_rect();
         let share = (f64::from(event.client_x()) - bounds.left()) / bounds.width().max(1.0);
@@ -135,12 +135,12 @@ impl Timeline {
         }
     }
 
-    /// True when that is elsewhere than before.
+    /// Returns true if the cursor moved.
     fn refresh(&mut self, x: Option<X>) -> bool {
         std::mem::replace(&mut self.looks_at, x) != x
     }
 
-    /// The charts, with a line that the pointer or the arrow keys move.
+    /// Renders the charts, with a cursor line that follows the pointer or the arrow keys.
     fn charts(&self, ctx: &Context<Self>) -> Html {
         let TimelineProps { ui, view, charts: shown, head, .. } = ctx.props();
         let (link, looks_at, lived) = (ctx.link(), self.looks_at, view.lived);
@@ -190,7 +190,7 @@ impl Timeline {
     }
 }
 
-/// The playhead, and a veil over what lies ahead of it.
+/// Renders the playhead and dims the part of the run after it.
 fn playhead(props: &TimelineProps) -> Html {
     let TimelineProps { ui, view, head, clock, live, .. } = props;
     html! {
@@ -223,7 +223,7 @@ fn playhead(props: &TimelineProps) -> Html {
     }
 }
 
-/// Where the server's cluster is now. Its words stand on the left where the track ends too soon.
+/// Marks the current time of the server's cluster. The label goes on the left if it does not fit on the right.
 fn live_mark(ui: &Ui, view: &TimelineView, clock: &str) -> Html {
     let words = format!("{} {clock}", ui.say(Word::LiveAt));
     let width = 24 + 7 * words.chars().count() as u32;
@@ -239,7 +239,7 @@ fn live_mark(ui: &Ui, view: &TimelineView, clock: &str) -> Html {
     }
 }
 
-/// The keys that walk the playhead.
+/// Maps a key press to a playhead movement.
 fn walk(event: KeyboardEvent) -> Option<Act> {
     let time = match event.key().as_str() {
         "ArrowLeft" | "ArrowDown" => Time::Steps(-1),

@@ -1,10 +1,11 @@
-//! Arrow keys that move the focus between shapes or buttons, wherever they stand.
+//! Spatial keyboard navigation: arrow keys move the focus between shapes or buttons according to their position on screen.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-/// Moves the focus to the nearest shape with `data-roam` in the direction of an arrow key. Only one of the shapes needs to be reached with Tab.
+/// Moves the focus to the nearest element with `data-roam` in the direction of the arrow key. Only one such element needs to be in the tab
+/// order.
 pub(crate) fn roam(event: KeyboardEvent) {
     let Some(here) = event.target_dyn_into::<Element>().and_then(|target| target.closest("[data-roam]").ok().flatten()) else { return };
     let way = match event.key().as_str() {
@@ -18,7 +19,7 @@ pub(crate) fn roam(event: KeyboardEvent) {
     event.stop_propagation();
     let next = here.closest(".roam").ok().flatten().and_then(|all| nearest(&all, &here, way));
     if let Some(next) = next {
-        // What is drawn in SVG gets the focus in the same way.
+        // The cast is unchecked because SVG elements have the same `focus` method.
         let _ = next.unchecked_ref::<HtmlElement>().focus();
     }
 }
@@ -29,7 +30,7 @@ fn nearest(all: &Element, here: &Element, (right, down): (f64, f64)) -> Option<E
     let distance = |shape: &Element| {
         let to = shape.get_bounding_client_rect();
         let (x, y) = (to.left() - from.left(), to.top() + to.height() / 2.0 - from.top() - from.height() / 2.0);
-        // Whatever is aside counts as further away than whatever is ahead.
+        // Weight sideways distance more heavily, to prefer elements that are straight ahead.
         let (ahead, aside) = (x * right + y * down, (x * down + y * right).abs());
         (ahead > 1.0).then_some(ahead + aside * 8.0)
     };
@@ -38,7 +39,8 @@ fn nearest(all: &Element, here: &Element, (right, down): (f64, f64)) -> Option<E
     reachable.min_by(|(one, _), (other, _)| one.total_cmp(other)).map(|(_, shape)| shape)
 }
 
-/// Whether a key presses the shape that has the focus. W asks why, and whatever is selected says it.
+/// Whether the key activates the focused shape; if so, its default action is prevented. W (why) counts, because selecting an item shows its
+/// explanation.
 pub(crate) fn presses(event: &KeyboardEvent) -> bool {
     let presses = matches!(event.key().as_str(), "Enter" | " " | "w" | "W");
     if presses {

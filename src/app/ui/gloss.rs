@@ -1,4 +1,4 @@
-//! Explains Kafka's words where they stand: one card for the whole page, shown on hover, focus and tap.
+//! Tooltips for Kafka terms. One card serves the whole page and is shown on hover, focus and tap.
 
 use super::{Ui, term_name};
 use crate::app::browser::listener::Listener;
@@ -15,13 +15,13 @@ pub(crate) struct GlossProps {
 pub(crate) enum GlossMsg {
     /// The pointer is over an element, or a finger touched it.
     Over(Element),
-    /// An element got the focus.
+    /// An element received focus.
     Focus(Element),
     Hide,
 }
 
 pub(crate) struct Gloss {
-    /// What is explained, and where it stands.
+    /// The term being explained, and the bounds of its word on screen.
     shown: Option<(Term, DomRect)>,
     card: NodeRef,
     _listeners: Vec<Listener>,
@@ -51,10 +51,10 @@ impl Component for Gloss {
     fn update(&mut self, _: &Context<Self>, msg: GlossMsg) -> bool {
         let before = self.shown.as_ref().map(|(term, _)| *term);
         match msg {
-            // The card itself can be pointed at, so that it can be read with a magnifier.
+            // Keep the card open while the pointer is over it, so that it can be read with a screen magnifier.
             GlossMsg::Over(element) if before.is_some() && element.closest(".gloss").ok().flatten().is_some() => {}
             GlossMsg::Over(element) => self.shown = explained(&element),
-            // Whatever was tapped gets the focus next, which must not hide the card.
+            // A tap is followed by a focus event, which must not hide the card.
             GlossMsg::Focus(element) => {
                 if element.has_attribute("data-term") {
                     self.shown = explained(&element);
@@ -77,21 +77,21 @@ impl Component for Gloss {
         self.shown.as_ref().map(card).unwrap_or_default()
     }
 
-    /// Puts the card under the word, or over it in the lower half of the window.
+    /// Positions the card below the word, or above it if the word is in the lower half of the window.
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
         let Some(((_, word), card)) = self.shown.as_ref().zip(self.card.cast::<HtmlElement>()) else { return };
         let size = |size: fn(&web_sys::Window) -> Option<f64>| web_sys::window().and_then(|window| size(&window)).unwrap_or_default();
         let (width, height) = (size(|w| w.inner_width().ok()?.as_f64()), size(|w| w.inner_height().ok()?.as_f64()));
         let (own_width, own_height) = (f64::from(card.offset_width()), f64::from(card.offset_height()));
         let left = (word.left() + word.width() / 2.0 - own_width / 2.0).min(width - own_width - 8.0).max(8.0);
-        // In the lower half it would cover the rest of the sentence, which stands below.
+        // In the lower half of the window, a card below the word would cover the rest of the sentence.
         let top = if word.top() < height / 2.0 { word.bottom() + 6.0 } else { (word.top() - own_height - 6.0).max(8.0) };
         _ = card.style().set_property("left", &format!("{left:.0}px"));
         _ = card.style().set_property("top", &format!("{top:.0}px"));
     }
 }
 
-/// The term that an element stands for or belongs to, and where it stands.
+/// The term of an element or of its closest ancestor that has one, and the bounds of that word.
 fn explained(element: &Element) -> Option<(Term, DomRect)> {
     let word = element.closest("[data-term]").ok().flatten()?;
     let term = Term::ALL.get(word.get_attribute("data-term")?.parse::<usize>().ok()?)?;

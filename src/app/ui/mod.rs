@@ -1,4 +1,4 @@
-//! What every panel is made of: the language it speaks, where its acts go, and small pieces of markup.
+//! Building blocks shared by all components: the current language, the callback for user actions, and small pieces of markup.
 
 pub(crate) mod arrow_keys;
 pub(crate) mod gloss;
@@ -17,10 +17,10 @@ use web_sys::{FormData, HtmlElement, HtmlFormElement, HtmlInputElement, HtmlSele
 use yew::html::ImplicitClone;
 use yew::prelude::*;
 
-/// HTML's namespace: what stands in a `foreignObject` must name it, since Yew lets children inherit SVG's.
+/// The HTML namespace. Content of a `foreignObject` must declare it, because Yew lets children inherit the SVG namespace.
 pub(crate) const XHTML: &str = "http://www.w3.org/1999/xhtml";
 
-/// The language of the page, and where a person's acts go.
+/// The page's language and the callback that receives the user's actions.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Ui {
     pub(crate) lang: Lang,
@@ -29,7 +29,7 @@ pub(crate) struct Ui {
 
 impl ImplicitClone for Ui {}
 
-/// The properties of a component that only draws a value.
+/// The properties of a component that only renders a view model.
 #[derive(PartialEq, Properties)]
 pub(crate) struct ViewProps<T: PartialEq> {
     pub(crate) ui: Ui,
@@ -42,22 +42,22 @@ impl Ui {
         word.of(self.lang)
     }
 
-    /// Sends an act whenever an event comes.
+    /// A callback that emits `act` on every event.
     pub(crate) fn act<E>(&self, act: Act) -> Callback<E> {
         let on = self.on.clone();
         Callback::from(move |_| on.emit(act.clone()))
     }
 
-    /// Selects a thing, and opens it when a key presses the button once more.
+    /// A click handler that selects `thing`, or opens its inside view if it is already selected and the button is activated by keyboard.
     pub(crate) fn select(&self, thing: Selected, is_selected: bool) -> Callback<MouseEvent> {
-        // A key press comes as a click without a place.
+        // Keyboard activation produces a click event with `detail` 0.
         self.act_of(move |event: MouseEvent| {
             let thing = Some(thing.clone());
             Some(if is_selected && event.detail() == 0 { Act::OpenInside(thing) } else { Act::Select(thing) })
         })
     }
 
-    /// Sends the act that an event makes, if it makes one.
+    /// A callback that maps an event to an optional [`Act`] and emits it.
     pub(crate) fn act_of<E: 'static>(&self, make: impl Fn(E) -> Option<Act> + 'static) -> Callback<E> {
         let on = self.on.clone();
         Callback::from(move |event| {
@@ -67,7 +67,7 @@ impl Ui {
         })
     }
 
-    /// Sends the act that a submitted form's fields make, if they make one.
+    /// A submit handler that maps the form's fields to an optional [`Act`] and emits it.
     pub(crate) fn submit(&self, make: impl Fn(&Fields) -> Option<Act> + 'static) -> Callback<SubmitEvent> {
         self.act_of(move |event: SubmitEvent| {
             event.prevent_default();
@@ -82,17 +82,17 @@ impl Ui {
         html! { <button type="button" class="icon-button" aria-label={label} title={label} onclick={self.act(act)}>{ icon(name) }</button> }
     }
 
-    /// The heading of a page of the rail: its name, what stands beside it, and a way to close the page.
+    /// The header of a side panel page: its title, extra content after the title, and a close button.
     pub(crate) fn title(&self, name: Word, beside: Html) -> Html {
         html! { <header><h2>{ self.say(name) }{ beside }</h2>{ self.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header> }
     }
 
-    /// The same with words of the moment.
+    /// Like `title`, but for a title that is computed at run time.
     pub(crate) fn titled(&self, name: &str) -> Html {
         html! { <header><h2>{ name }</h2>{ self.icon_button("x", Word::Close, Act::Open(RailPage::None)) }</header> }
     }
 
-    /// The heading of what is selected: its kind, its name, and a way to close it.
+    /// The header of the selection panel: the item's kind and name, and a close button.
     pub(crate) fn heading(&self, kind: &'static str, name: &str, is_mono: bool) -> Html {
         html! {
             <header>
@@ -108,12 +108,12 @@ impl Ui {
     }
 }
 
-/// `aria-pressed`, `aria-expanded` and the like want the word, not the attribute's presence.
+/// Formats a boolean for `aria-pressed`, `aria-expanded` and similar attributes, which need the string "true" or "false".
 pub(crate) fn aria(is_so: bool) -> &'static str {
     if is_so { "true" } else { "false" }
 }
 
-/// The address of the front page in a language.
+/// The relative URL of the front page in the given language.
 pub(crate) fn front_page(lang: Lang) -> &'static str {
     lang.pick("./", "ko/")
 }
@@ -123,12 +123,12 @@ pub(crate) fn icon(name: &'static str) -> Html {
     html! { <svg class="icon" aria-hidden="true"><use href={format!("#i-{name}")} /></svg> }
 }
 
-/// A sentence with its names and code.
+/// Renders rich text, with names in bold and code in monospace.
 pub(crate) fn rich(sentence: &Rich) -> Html {
     set(sentence, |text| html! { text })
 }
 
-/// The same with Kafka's words explained. Where it can be pressed as a whole, it can't hold anything to press.
+/// Like [`rich`], but Kafka terms get tooltips. Do not use it inside a button or link, which cannot contain focusable elements.
 pub(crate) fn explained(sentence: &Rich) -> Html {
     set(sentence, words)
 }
@@ -149,7 +149,7 @@ fn set(sentence: &Rich, plain: fn(&str) -> Html) -> Html {
     sentence.0.iter().map(piece).collect()
 }
 
-/// A number of a chain that answers "Why?", drawn in SVG. The last is what was asked about.
+/// The SVG badge for a step number of the causal chain that answers "Why?". The last step is the event being explained.
 pub(crate) fn badge(number: usize, x: f64, y: f64, is_last: bool) -> Html {
     html! {
         <g class={classes!("badge", is_last.then_some("is-last"))} data-step={number.to_string()}>
@@ -159,33 +159,33 @@ pub(crate) fn badge(number: usize, x: f64, y: f64, is_last: bool) -> Html {
     }
 }
 
-/// A text with Kafka's words explained.
+/// Renders plain text with a tooltip on each Kafka term.
 fn words(text: &str) -> Html {
     let piece = |(piece, found): (&str, Option<Term>)| found.map_or_else(|| html! { piece }, |found| term(found, piece));
     Term::marked(text).into_iter().map(piece).collect()
 }
 
-/// The value of `data-term` on whatever stands for a term: `gloss` explains it.
+/// The value of the `data-term` attribute, by which the `gloss` module finds the term to explain.
 pub(crate) fn term_name(term: Term) -> String {
     (term as usize).to_string()
 }
 
-/// A word that says what it means, on hover, focus and tap.
+/// Renders a word that shows the term's definition on hover, focus and tap.
 pub(crate) fn term(term: Term, word: &str) -> Html {
     html! { <dfn tabindex="0" data-term={term_name(term)} aria-describedby="gloss">{ word }</dfn> }
 }
 
-/// A label, explained if it is a word of Kafka's.
+/// Renders a label, with a tooltip if it is a Kafka term.
 pub(crate) fn label(label: &'static str) -> Html {
     Term::named(label).map_or_else(|| html! { label }, |found| term(found, label))
 }
 
-/// A label over a value.
+/// An entry of a description list: a label above a value.
 pub(crate) fn pair(name: &'static str, value: Html) -> Html {
     html! { <div><dt>{ label(name) }</dt><dd>{ value }</dd></div> }
 }
 
-/// What stands in a form's fields.
+/// The values of a form's fields.
 pub(crate) struct Fields {
     data: FormData,
     form: HtmlFormElement,
@@ -196,28 +196,28 @@ impl Fields {
         Some(Fields { data: FormData::new_with_form(&form).ok()?, form })
     }
 
-    /// Gives every field its default again.
+    /// Resets every field to its default value.
     pub(crate) fn reset(&self) {
         self.form.reset();
     }
 
-    /// A field's text without blanks around it.
+    /// A field's text, with surrounding whitespace trimmed.
     pub(crate) fn text(&self, name: &str) -> String {
         self.data.get(name).as_string().unwrap_or_default().trim().to_owned()
     }
 
-    /// The same, none when empty.
+    /// A field's trimmed text, or `None` if it is empty.
     pub(crate) fn given(&self, name: &str) -> Option<Rc<str>> {
         Some(self.text(name)).filter(|text| !text.is_empty()).map(Rc::from)
     }
 
-    /// A field's number.
+    /// A field's text parsed as a number.
     pub(crate) fn number(&self, name: &str) -> Option<i32> {
         self.text(name).parse().ok()
     }
 }
 
-/// A labelled text field. It keeps what is typed: `value` would be written into it again whenever something else on the page changes.
+/// A labelled text field. It sets `defaultValue` because `value` would overwrite the user's input on every render.
 pub(crate) fn text_field(name: &'static str, label: &'static str, value: &str, required: bool) -> Html {
     html! {
         <label class="field">
@@ -237,13 +237,13 @@ pub(crate) fn number_field(name: &'static str, label: &'static str, value: i32, 
     }
 }
 
-/// An option that reads as the value it stands for.
+/// An option for [`choice_field`] whose label is its value.
 pub(crate) fn option(value: impl Into<AttrValue>) -> (AttrValue, AttrValue) {
     let value = value.into();
     (value.clone(), value)
 }
 
-/// A labelled choice: values with their words; the first is chosen.
+/// A labelled `<select>` of (value, label) options. The first option is selected.
 pub(crate) fn choice_field(name: &'static str, label: &'static str, options: impl Iterator<Item = (AttrValue, AttrValue)>) -> Html {
     html! {
         <label class="field">
@@ -255,24 +255,24 @@ pub(crate) fn choice_field(name: &'static str, label: &'static str, options: imp
     }
 }
 
-/// What a select that changed now says.
+/// The value of the `<select>` that fired the event.
 pub(crate) fn chosen(event: &Event) -> Option<String> {
     event.target()?.dyn_into::<HtmlSelectElement>().ok().map(|select| select.value())
 }
 
-/// What an input that changed now says, as a switch.
+/// Whether the `<input>` that fired the event is checked.
 pub(crate) fn checked(event: &Event) -> Option<bool> {
     event.target()?.dyn_into::<HtmlInputElement>().ok().map(|input| input.checked())
 }
 
-/// Gives the focus to an element, if it is on the page.
+/// Focuses an element, if it is mounted.
 pub(crate) fn focus(place: &NodeRef) {
     if let Some(element) = place.cast::<HtmlElement>() {
         let _ = element.focus();
     }
 }
 
-/// The same, if nothing has the focus: what had it is gone.
+/// Focuses an element only if nothing else has focus, as happens when the focused element was removed.
 pub(crate) fn focus_unless_held(place: &NodeRef) {
     let document = web_sys::window().and_then(|window| window.document());
     let holder = document.and_then(|document| document.active_element());
@@ -281,7 +281,7 @@ pub(crate) fn focus_unless_held(place: &NodeRef) {
     }
 }
 
-/// Gives the focus to the first element that fits a selector. Only for what stands once on the page.
+/// Focuses the first element that matches a selector. Use it only for elements that occur once on the page.
 pub(crate) fn focus_first(selector: &str) {
     let found = web_sys::window().and_then(|window| window.document()?.query_selector(selector).ok()?);
     if let Some(element) = found.and_then(|found| found.dyn_into::<HtmlElement>().ok()) {
@@ -289,19 +289,19 @@ pub(crate) fn focus_first(selector: &str) {
     }
 }
 
-/// An instant as the clock shows it: the time since the run began.
+/// Formats an instant as the time since the start of the run.
 pub(crate) fn clock_at(at: Micros) -> Rc<str> {
     clock(at - EPOCH).into()
 }
 
-/// Keeps a value that panels share, and replaces it only by one that differs: a panel whose values are the same isn't drawn again.
+/// Replaces a shared value only if the new one differs, so that components with unchanged values are not re-rendered.
 pub(crate) fn set_if_changed<T: PartialEq>(kept: &mut Rc<T>, value: T) {
     if **kept != value {
         *kept = Rc::new(value);
     }
 }
 
-/// The words that a panel uses where it can't explain them: in lines that can be pressed.
+/// A list of terms with tooltips, for panels whose text is inside buttons and so cannot have tooltips of its own.
 pub(crate) fn terms(ui: &Ui, terms: &[Term]) -> Html {
     html! { <p class="terms dim">{ ui.say(Word::Terms) }{ for terms.iter().map(|of| html! { <>{ " " }{ term(*of, of.name(ui.lang)) }</> }) }</p> }
 }

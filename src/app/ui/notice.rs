@@ -1,4 +1,4 @@
-//! A bar over the scene: what became of the link that the page was opened with, or what a simulation of an incident is.
+//! The notice bar above the scene: the result of opening a shared link, or a description of a simulated incident.
 
 use crate::app::act::{Act, Time};
 use crate::app::ui::{Ui, icon, rich};
@@ -12,9 +12,9 @@ use yew::prelude::*;
 pub(crate) enum Notice {
     /// The link can't be opened.
     Unreadable(LinkError),
-    /// The run of the link, which stands still: what it is called, and at which instant.
+    /// A linked run was opened and is paused. Has the run's title and the time of the playhead.
     Shared { title: Rc<str>, at: Rc<str>, ends_as_linked: bool },
-    /// Its run goes on from an incident.
+    /// The run is a simulation that continues from an incident.
     Simulated(Simulation),
 }
 
@@ -22,7 +22,7 @@ pub(crate) enum Notice {
 pub(crate) struct NoticeProps {
     pub(crate) ui: Ui,
     pub(crate) notice: Notice,
-    /// What happens now. On a telephone the caption may be out of sight.
+    /// The headline of the current caption, repeated here because on a phone the caption may be off screen.
     pub(crate) headline: Rc<Rich>,
 }
 

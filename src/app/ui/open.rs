@@ -1,4 +1,5 @@
-//! Which parts of the page are open: what the stage shows, what the rail shows, and how far the rail is open where it is a drawer or a sheet.
+//! Tracks which parts of the page are open: the main view, the page of the side panel (the rail), and how far the rail is expanded as a
+//! drawer or bottom sheet.
 
 use crate::app::act::{MainView, RailPage, Sheet, Tab};
 use crate::app::browser::{storage, window_width};
@@ -10,18 +11,18 @@ pub(crate) struct Open {
     pub(crate) page: RailPage,
     pub(crate) tab: Tab,
     pub(crate) sheet: Sheet,
-    /// The list of events and the console are unfolded; the browser remembers it.
+    /// Whether the event list and the console are expanded. Saved in browser storage.
     pub(crate) has_events: bool,
-    /// The form that sends was opened: from then on it stays, with what is typed in it.
+    /// Whether the send form has been opened. It then stays mounted, so that it keeps its input.
     pub(crate) has_send_form: bool,
-    /// A person closed the summary, so it doesn't open by itself any more.
+    /// Whether the user has closed the summary. It then no longer opens automatically.
     pub(crate) has_closed_summary: bool,
-    /// The parts of the rail that scroll: beside the scene its upper part does, in a sheet all of it.
+    /// The rail's scroll containers: its upper part when it is beside the scene, and the whole rail when it is a sheet.
     pub(crate) scrolls: [NodeRef; 2],
 }
 
 impl Open {
-    /// As a visit begins.
+    /// The state when the page loads.
     pub(crate) fn first() -> Open {
         let has_events = storage::is_on("events", false);
         Open {
@@ -48,18 +49,19 @@ impl Open {
         }
     }
 
-    /// Whether the rail has nothing to show, so that the scene gets its room. A question stands under the scene, and opens the rail only for more.
+    /// Whether the rail has nothing to show, so that the scene can use its space. A question is shown below the scene and only opens the
+    /// rail for further details.
     pub(crate) fn is_folded(&self) -> bool {
         let has_note = matches!(self.main, MainView::Keys | MainView::InOut);
         matches!(self.page, RailPage::None | RailPage::Question) && self.sheet == Sheet::Peek && !self.has_events && !has_note
     }
 
-    /// Whether the list of events is unfolded, and not in a drawer that is shut.
+    /// Whether the event list is expanded and not hidden in a closed drawer.
     pub(crate) fn shows_events(&self) -> bool {
         self.has_events && (self.sheet != Sheet::Peek || !(900.0..1200.0).contains(&window_width()))
     }
 
-    /// Unfolds the list of events and the console, or folds them.
+    /// Expands or collapses the event list and the console.
     pub(crate) fn show_events(&mut self, is_on: bool) {
         if is_on {
             return self.tab(Tab::Facts);
@@ -81,14 +83,15 @@ impl Open {
         self.sheet = self.sheet.max(Sheet::Half);
     }
 
-    /// Shows what a failure does to the clients while it happens, if the rail is open anyway. A sheet hides the scene, so there only its tab says so.
+    /// Switches to the summary of how an ongoing failure affects the clients, if the rail is already open. A sheet would hide the scene, so
+    /// it is not expanded and only its tab changes.
     pub(crate) fn sum_up(&mut self) {
         if matches!(self.page, RailPage::Reading | RailPage::None) && !self.is_folded() && !self.has_closed_summary {
             self.page = RailPage::Summary;
         }
     }
 
-    /// What the rail shows next begins at its top.
+    /// Scrolls the rail to the top, for the content that it shows next.
     pub(crate) fn show_from_top(&self) {
         self.scrolls.iter().filter_map(|part| part.cast::<Element>()).for_each(|part| part.set_scroll_top(0));
     }

@@ -1,4 +1,4 @@
-//! A person's choices about the page itself; the browser remembers them.
+//! The user's display settings, which are saved in browser storage.
 
 use crate::app::act::Setting;
 use crate::app::browser::{parameter, prefers, storage};
@@ -6,22 +6,22 @@ use kafka_playground::text::Lang;
 
 pub(crate) struct Settings {
     pub(crate) lang: Lang,
-    /// None: as the system is.
+    /// `None` follows the system's theme.
     is_dark: Option<bool>,
     pub(crate) has_details: bool,
     pub(crate) has_timeline: bool,
     pub(crate) has_background: bool,
     pub(crate) has_single_keys: bool,
-    /// The person prefers no motion.
+    /// Whether the user prefers reduced motion.
     pub(crate) is_still: bool,
-    /// The page stands in a frame of another one: `?embed`.
+    /// Whether the page is embedded in an iframe (the `?embed` parameter).
     pub(crate) is_embedded: bool,
 }
 
 impl Settings {
     pub(crate) fn remembered() -> Settings {
         let is_embedded = parameter("embed").is_some();
-        // The front page links here in the language in which it was read.
+        // Links from the front page carry the language in which it was read.
         let linked = parameter("lang");
         if let Some(tag) = linked.as_ref().filter(|_| !is_embedded) {
             _ = storage::set("lang", Lang::from_tag(tag).tag());
@@ -30,7 +30,7 @@ impl Settings {
         Settings {
             lang: Lang::from_tag(&language),
             is_dark: storage::get("theme").map(|theme| theme == "dark"),
-            // The text around a frame may refer to any detail.
+            // The embedding page's text may refer to any detail, so show everything.
             has_details: is_embedded || storage::is_on("details", false),
             has_timeline: is_embedded || storage::is_on("timeline", false),
             has_background: true,
@@ -55,13 +55,13 @@ impl Settings {
             Setting::SingleKeys(is_on) => self.has_single_keys = storage::switch("keys", is_on),
             Setting::Details(is_on) => self.has_details = storage::switch("details", is_on),
             Setting::Timeline(is_on) => self.has_timeline = storage::switch("timeline", is_on),
-            // `Open` keeps it, because the rail's tabs change it too.
+            // `OpenPanels` stores this setting, because the rail's tabs also change it.
             Setting::Events(_) => {}
         }
         self.apply_theme();
     }
 
-    /// Puts language and theme on the document's root, where styles and screen readers look for them.
+    /// Sets the language and theme attributes on the document's root element, for style sheets and screen readers.
     pub(crate) fn apply_theme(&self) {
         let Some(root) = web_sys::window().and_then(|w| w.document()).and_then(|d| d.document_element()) else { return };
         let _ = root.set_attribute("lang", self.lang.tag());

@@ -1,10 +1,11 @@
-//! What somebody is about to click holds still while time runs.
+//! A hook that freezes a part of the page while the user interacts with it, so that a click target does not move during playback.
 
 use crate::app::browser::listener::Listener;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// What is shown at `place`: the newest value, except while somebody uses the place. Then it stays as it was, unless it is outdated.
+/// Returns the value to render at `place`. This is `newest`, except while `is_used` holds for the element: then the previous value is kept,
+/// unless it is outdated.
 #[hook]
 pub(crate) fn use_still<T: Clone + 'static>(
     place: &NodeRef,
@@ -36,7 +37,7 @@ pub(crate) fn use_still<T: Clone + 'static>(
     shown.clone()
 }
 
-/// Whether an element or something in it fits one of the selectors.
+/// Whether an element or one of its descendants matches one of the selectors.
 pub(crate) fn has(place: &Element, selectors: &str) -> bool {
     place.matches(selectors).unwrap_or(false) || place.query_selector(selectors).is_ok_and(|found| found.is_some())
 }

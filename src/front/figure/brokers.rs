@@ -10,7 +10,7 @@ use kafka_playground::text::story::{self, Label};
 use kafka_playground::text::{Lang, list};
 use yew::prelude::*;
 
-/// The seconds of a full ring in the controller's countdown: the default `broker.session.timeout.ms`.
+/// The duration of a full ring in the controller's countdown: the default `broker.session.timeout.ms`.
 const RING_SECONDS: i64 = 9;
 
 pub(super) fn lanes(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
@@ -37,7 +37,7 @@ pub(super) fn lanes(layout: &Layout, picture: &Picture, lang: Lang) -> Html {
     }
 }
 
-/// A noun and a name in bold.
+/// A noun followed by a name in bold.
 pub(super) fn named(noun: &str, name: &str) -> Html {
     html! { <>{ format!("{noun} ") }<tspan class="name">{ name }</tspan></> }
 }
@@ -95,7 +95,7 @@ fn role(layout: &Layout, broker: &BrokerView, partition: &PartitionView) -> Opti
     (layout.has_roles && !broker.fenced).then_some(role)
 }
 
-/// A replica in words, for screen readers.
+/// Describes a replica for screen readers.
 fn describe(layout: &Layout, partition: &PartitionView, log: &ReplicaView, role: Option<Label>, lang: Lang) -> String {
     let cell = |cell: &CellView| {
         let key = cell.key.as_deref().unwrap_or(Label::NoKey.of(lang));
@@ -144,7 +144,7 @@ fn replica(layout: &Layout, picture: &Picture, broker: &BrokerView, partition: &
     let bookmark = picture.cluster.consumers().flat_map(|consumer| &consumer.positions).find(|at| at.partition == partition.partition);
     let bookmark = bookmark.and_then(|position| position.next).filter(|_| layout.draws(Detail::Bookmark) && leads).map(|next| {
         let place = layout.cell(log, &window, next).0;
-        // A position before the records in view points at the mark that stands for them.
+        // A position before the visible records points at the marker for earlier records.
         let x = if next < window.first { area.x } else { place.center().x };
         let top = area.bottom() + layout.fold(25.0, 19.0);
         html! {
@@ -231,7 +231,7 @@ pub(super) fn controller(layout: &Layout, picture: &Picture, lang: Lang) -> Html
     });
     let dots = ends.map(|(broker, at)| {
         let is_off = broker.state == BrokerState::Down;
-        // A session counts in 40ths from the last heartbeat that the controller received.
+        // `session` is the time since the controller's last received heartbeat, in 40ths of the session timeout.
         let is_beating = layout.draws(Detail::Heartbeats) && !is_off && broker.session.is_some_and(|passed| passed < 2);
         html! { <>if is_beating { { circle("pulse", at, 9.0) } }{ circle(if is_off { "beat is-off" } else { "beat" }, at, 4.0) }</> }
     });

@@ -14,7 +14,7 @@ pub(super) fn links(layout: &Layout, picture: &Picture) -> Html {
     let cluster = &picture.cluster;
     let lines = cluster.brokers.iter().map(|broker| {
         let class = if broker.state == BrokerState::Down { "link is-off" } else { "link" };
-        // A member of a group is only linked to the leaders that it reads from, which shows how the group shares the work.
+        // A group member is only linked to the leaders that it reads from, which shows how the group divides the partitions.
         let reads_here = |consumer: &ConsumerView| consumer.positions.iter().any(|position| broker.leads.contains(&position.partition));
         let consumers =
             layout.consumers.iter().filter(|(node, _)| cluster.groups.is_empty() || cluster.consumer(*node).is_some_and(reads_here));
@@ -89,7 +89,7 @@ fn consumer(layout: &Layout, card: Rect, consumer: &ConsumerView, group: Option<
     let partitions = group.map(|_| story::partitions(lang, &numbers));
     let is_flat = layout.is_narrow && group.is_none();
     let (inset, gap, height) = layout.fold((12.0, 4.0, 27.0), (6.0, 3.0, 22.0));
-    // The records stand beside the name on a flat card, and below it on others.
+    // Records are drawn beside the name on a flat card, and below the name otherwise.
     let shelf = match (is_flat, group.is_some()) {
         (true, _) => Rect::new(card.x + 86.0, card.y + 6.0, card.width - 92.0, height),
         (false, has_group) => {

@@ -1,6 +1,6 @@
-//! The controls of a figure: real buttons, radio groups and switches, on the picture and beside the caption.
+//! The controls of a figure: native HTML buttons, radio groups and switches, on the picture and beside the caption.
 //!
-//! `data-press` names a control, so that `front_start.js` can repeat a press that came before the program.
+//! `data-press` identifies a control, so that `front_start.js` can replay a press made before the wasm loaded.
 
 use super::brokers::broker_name;
 use super::layout::{Layout, Rect};
@@ -13,7 +13,7 @@ use kafka_playground::story::{Control, Detail, Playback, Press};
 use kafka_playground::text::story::{self, Label};
 use yew::prelude::*;
 
-/// With more captions than this, their progress is not drawn.
+/// The progress dots are hidden if there are more captions than this.
 const MAX_PIPS: usize = 8;
 
 fn pressing<E: 'static>(on_input: &Callback<Input>, press: Press) -> Callback<E> {
@@ -25,7 +25,7 @@ fn label(playback: &Playback, key: &str) -> Html {
     playback.words().get(key).map_or_else(|| key.into(), |text| rich(&text))
 }
 
-/// A radio group for the figure's choice. `group` tells it apart from the same group in the other fold.
+/// A radio group for the figure's choices. `group` distinguishes it from its copy in the other layout.
 fn choices(playback: &Playback, class: &'static str, name: Label, group: &str, on_input: &Callback<Input>) -> Html {
     let figure = playback.figure();
     let options = figure.choices.iter().enumerate().map(|(index, choice)| {
@@ -45,11 +45,11 @@ fn choices(playback: &Playback, class: &'static str, name: Label, group: &str, o
     html! { <div {class} role="radiogroup" aria-label={name.of(playback.lang())}>{ for options }</div> }
 }
 
-/// The keys, the Send button, and how the chosen key gives a partition.
+/// The controls on the producer's card: the key choices, the Send button, and the calculation that maps the chosen key to a partition.
 pub(super) fn on_producer(playback: &Playback, layout: &Layout, picture: &Picture, on_input: &Callback<Input>) -> Html {
     let (card, figure) = (layout.producer, playback.figure());
     let keys_height = layout.key_choices.div_ceil(2) as f64 * 44.0;
-    // Each area has room around its controls, for their focus rings.
+    // Each area has a margin for the focus rings of its controls.
     let (keys, send) = match layout.is_narrow {
         false => (
             Rect::new(12.0, card.y + 46.0, card.width - 24.0, keys_height + 2.0),
@@ -118,7 +118,7 @@ pub(super) fn switches(playback: &Playback, layout: &Layout, picture: &Picture, 
     switches.collect()
 }
 
-/// The progress of the captions, the settings, and the buttons that are not on the picture; `None` if there is nothing of the kind.
+/// The controls beside the caption: progress dots, settings, and buttons that are not on the picture. `None` if there are no such controls.
 pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<Input>) -> Option<Html> {
     let (figure, lang) = (playback.figure(), playback.lang());
     let others = figure.actions().iter().enumerate().filter(|(index, action)| !action.is_step && Some(*index) != figure.send_button());
@@ -131,7 +131,7 @@ pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<Input>) ->
     let (step, steps) = playback.progress();
     let has_pips = (2..=MAX_PIPS).contains(&steps) && playback.quiz().is_none() && (!playback.is_finished() || playback.figure().holds);
     let has_pips = has_pips && playback.control() != Some(Control::Skip);
-    // One element stands for all of these, so the focus stays when one gives way to the next.
+    // All these controls share one element, so that focus is kept when one replaces another.
     let leads_on = playback.control().map(|control| {
         let (class, press, content) = match control {
             Control::Pause => ("control is-quiet", Press::Pause, html! { <>{ icon::PAUSE.html() }{ Label::Pause.of(lang) }</> }),
@@ -159,7 +159,7 @@ pub(super) fn beside_caption(playback: &Playback, on_input: &Callback<Input>) ->
     })
 }
 
-/// The answers to the figure's question. They stay after the guess, and the run marks the right one.
+/// The answer buttons of the figure's quiz. They stay visible after the guess, and the right one is marked once the run has shown it.
 pub(super) fn quiz(playback: &Playback, on_input: &Callback<Input>) -> Html {
     let Some(quiz) = playback.quiz() else { return Html::default() };
     let lang = playback.lang();

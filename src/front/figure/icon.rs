@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-/// A path in a square of 16.
+/// SVG path data for a 16×16 view box.
 #[derive(Clone, Copy)]
 pub(crate) struct Icon(&'static str);
 

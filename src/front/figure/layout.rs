@@ -1,6 +1,6 @@
-//! Where everything stands in a figure, and the lines between. A broker is a row and a partition a column, as in the lab.
+//! Computes the positions of a figure's parts and the lines between them. As in the lab, a broker is a row and a partition is a column.
 //!
-//! The broad fold has the producer on the left and the consumers on the right; the narrow one has them above and below.
+//! The broad layout has the producer on the left and the consumers on the right; the narrow layout has them above and below.
 
 use kafka_playground::scene::path::{Path, Point};
 use kafka_playground::scene::view::{PartitionView, ReplicaView};
@@ -8,7 +8,7 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::story::picture::Picture;
 use kafka_playground::story::{Detail, Figure};
 
-/// How many places of a log a record takes that shows its key, where there are several partitions.
+/// How many slots of a log a record occupies when it shows its key, in figures with several partitions.
 const KEY_PLACES: usize = 3;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -41,14 +41,14 @@ impl Rect {
     }
 }
 
-/// In the units of the drawing's `viewBox`, which are CSS pixels at full size.
+/// The geometry of a figure, in the units of the drawing's `viewBox`, which are CSS pixels at full size.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Layout {
     pub(super) is_narrow: bool,
     pub(super) width: f64,
     pub(super) height: f64,
     pub(super) producer: Rect,
-    /// `None` if there is no room: the countdown then stands in the broker's row.
+    /// `None` if there is no room for the controller's card. The countdown is then drawn in the broker's row.
     pub(super) controller: Option<Rect>,
     /// The brokers' rows, by their ids.
     pub(super) rows: Vec<(i32, Rect)>,
@@ -56,21 +56,21 @@ pub(super) struct Layout {
     /// In the order of the cluster's groups.
     pub(super) groups: Vec<Rect>,
     pub(super) partitions: usize,
-    /// Whether replicas say if they lead or follow.
+    /// Whether replicas are labelled as leader or follower.
     pub(super) has_roles: bool,
     /// How many keys the producer offers.
     pub(super) key_choices: usize,
     pub(super) has_send_button: bool,
     pub(super) has_switches: bool,
     pub(super) details: Vec<Detail>,
-    /// The room for a broker's name, left of its replicas.
+    /// The width reserved for a broker's name, to the left of its replicas.
     face: f64,
     column: f64,
 }
 
-/// The records of a replica that there is room for.
+/// The range of a replica's records that fits in the drawing.
 pub(super) struct Window {
-    /// The offset in the first place.
+    /// The offset shown in the first slot.
     pub(super) first: i64,
     /// From this offset on, records show their keys.
     first_keyed: i64,
@@ -102,7 +102,7 @@ impl Layout {
         self.details.contains(&detail)
     }
 
-    /// Picks the value for this fold.
+    /// Returns `narrow` in the narrow layout, and `broad` otherwise.
     pub(super) fn fold<T>(&self, broad: T, narrow: T) -> T {
         if self.is_narrow { narrow } else { broad }
     }
@@ -210,7 +210,7 @@ impl Layout {
         self.rows.iter().find(|(id, _)| *id == broker).map(|(_, row)| *row).unwrap_or_default()
     }
 
-    /// The height at which messages travel along a broker's row.
+    /// The y coordinate at which messages travel along a broker's row.
     pub(super) fn wire(&self, broker: i32) -> f64 {
         self.row(broker).y + self.fold(15.0, 31.0)
     }
@@ -246,7 +246,7 @@ impl Layout {
         if self.has_lanes() { KEY_PLACES as i64 } else { 1 }
     }
 
-    /// `count` neighbouring places of a log, from the place `first` on.
+    /// The rectangle that covers `count` adjacent slots of a log, starting at slot `first`.
     pub(super) fn place(&self, broker: i32, partition: i32, first: i64, count: i64) -> Rect {
         let (replica, inset, gap) = (self.replica(broker, partition), self.fold(8.0, 4.0), if self.has_lanes() { 2.5 } else { 5.0 });
         let pitch = (replica.width - 2.0 * inset + gap) / self.places() as f64;
@@ -255,13 +255,13 @@ impl Layout {
         Rect::new(replica.x + inset + first as f64 * pitch, y, count as f64 * pitch - gap, height)
     }
 
-    /// Which records of a replica are in view. Replicas of a partition show the same offsets in the same places, unless one is far behind.
+    /// The visible records of a replica. Replicas of a partition show the same offsets in the same slots, unless one is far behind.
     pub(super) fn window(&self, partition: &PartitionView, log: &ReplicaView, at_least: i64) -> Window {
         let end_of = |log: &ReplicaView| log.cells.last().map_or(log.end_offset, |cell| cell.offset + 1);
         let common_end = partition.logs.iter().map(|log| end_of(log)).fold(at_least, i64::max);
         let has_keys = partition.logs.iter().flat_map(|log| &log.cells).all(|cell| cell.key.is_some());
         let window = |end: i64| {
-            // The bookmark needs a place behind the last record.
+            // The bookmark needs a free slot after the last record.
             let places = self.places() as i64 - i64::from(self.draws(Detail::Bookmark));
             let extra = if has_keys { self.key_places() - 1 } else { 0 };
             let count = end.min(places - extra);
@@ -277,14 +277,14 @@ impl Layout {
         if common.first > 0 && end_of(log) <= common.first { window(end_of(log)) } else { common }
     }
 
-    /// Where the record with this offset stands, and whether it shows its key.
+    /// The rectangle of the record at `offset`, and whether the record shows its key.
     pub(super) fn cell(&self, log: &ReplicaView, window: &Window, offset: i64) -> (Rect, bool) {
         let is_keyed = offset >= window.first_keyed;
         let first = self.places_before(window, offset).min(self.places() as i64 - if is_keyed { self.key_places() } else { 1 });
         (self.place(log.broker, log.partition.partition, first, if is_keyed { self.key_places() } else { 1 }), is_keyed)
     }
 
-    /// How many places the records before an offset take.
+    /// How many slots the visible records before `offset` occupy.
     pub(super) fn places_before(&self, window: &Window, offset: i64) -> i64 {
         (offset - window.first).max(0) + (offset - window.first_keyed).max(0) * (self.key_places() - 1)
     }
@@ -308,7 +308,7 @@ impl Layout {
         let start = Path::from(x, y);
         if self.is_narrow {
             let (side, bus) = (x + 8.0, self.rows.last().map_or(y, |(_, row)| row.bottom()) + 10.0);
-            // The line passes beside the name of a group.
+            // Route the line past the group's name.
             let end = if self.groups.is_empty() { card.center().x } else { card.right() - 8.0 };
             return start
                 .corner(side, y, side, bus, 8.0)

@@ -1,4 +1,5 @@
-//! A figure as HTML and SVG: its picture, its caption and its controls. It keeps no state, so the build and the browser draw it alike.
+//! Renders a figure as HTML and SVG: its picture, caption and controls. It is stateless, so the build and the browser produce the same
+//! markup.
 
 mod brokers;
 mod clients;
@@ -17,25 +18,26 @@ use std::rc::Rc;
 use strum::{EnumString, IntoStaticStr};
 use yew::prelude::*;
 
-/// Where a figure stands.
+/// Where a figure is placed on the site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub(crate) enum Place {
-    /// On the first screen.
+    /// At the top of a story.
     Opening,
     Chapter,
     /// On a page of its own, which other sites embed.
     Frame,
 }
 
-/// What a figure needs to know of its page.
+/// The information that a figure needs about the page that contains it.
 pub(crate) struct Surroundings {
     pub(crate) place: Place,
-    /// The heading of its chapter.
+    /// The heading of the figure's chapter.
     pub(crate) title: String,
-    /// The way from the page to the site's root.
+    /// The relative path from the page to the site's root.
     pub(crate) site: String,
-    /// The link below it: to the rest of the story, to its own page, or from there to the story.
+    /// The text of the link below the figure. Depending on `place`, the link leads to the rest of the story, to the figure's own page, or
+    /// back to the story.
     pub(crate) link_text: String,
     pub(crate) link: String,
 }
@@ -43,17 +45,17 @@ pub(crate) struct Surroundings {
 #[cfg_attr(not(target_arch = "wasm32"), allow(dead_code))] // a static page takes no input
 pub(crate) enum Input {
     Press(Press),
-    /// The visitor is about to follow or copy the link into the lab.
+    /// The user is about to follow or copy the link to the lab, so the link must be brought up to date.
     NeedLink,
 }
 
-/// `run_link` is the fragment that opens the run in the lab.
+/// Renders a figure. `run_link` is the URL fragment that opens the run in the lab.
 pub(crate) fn figure(playback: &Playback, surroundings: &Surroundings, run_link: &str, on_input: &Callback<Input>) -> Html {
     let Surroundings { place, title, site, link_text, link } = surroundings;
     let lang = playback.lang();
     let picture = Rc::new(playback.picture());
     let tokens = playback.tokens(&picture);
-    // The build doesn't know the window's width, so both folds are there, and the style sheet shows one.
+    // The window width is unknown at build time, so both layouts are rendered and the style sheet shows one.
     let folds = [false, true].map(|is_narrow| Rc::new(Layout::new(playback.figure(), &picture, *place != Place::Chapter, is_narrow)));
     let is_wide = folds[0].width > 1000.0;
     let drawings = folds.into_iter().map(|layout| drawing(playback, layout, &picture, &tokens, on_input));
@@ -121,7 +123,7 @@ struct StandingProps {
     lang: Lang,
 }
 
-/// Everything that does not fly. It is drawn again only when it changes, not in every frame.
+/// Everything except the messages in flight. It is re-rendered only when it changes, not on every frame.
 #[component]
 fn Standing(StandingProps { layout, picture, lang }: &StandingProps) -> Html {
     html! {
@@ -138,7 +140,7 @@ fn Standing(StandingProps { layout, picture, lang }: &StandingProps) -> Html {
 }
 
 fn caption(playback: &Playback) -> Html {
-    // An invisible copy of the longest text keeps the height, so that no button moves away from under a finger.
+    // An invisible copy of the longest caption fixes the height, so that the buttons do not move when the caption changes.
     let longest = playback.longest_caption();
     html! {
         <div class="captions">

@@ -1,4 +1,4 @@
-//! The SVG elements that all parts of a figure are made of.
+//! Helpers for the basic SVG elements of a figure.
 
 use super::layout::Rect;
 use kafka_playground::scene::path::{Point, n};
@@ -17,7 +17,7 @@ pub(super) fn path(class: &'static str, d: String) -> Html {
     html! { <path {class} {d} /> }
 }
 
-/// A line of text whose middle is at the height `y`.
+/// A line of text, vertically centred on `y`.
 pub(super) fn text(class: &'static str, x: f64, y: f64, size: f64, content: impl Into<Html>) -> Html {
     html! { <text {class} x={n(x)} y={n(y + size * 0.35)} font-size={n(size)}>{ content.into() }</text> }
 }
@@ -27,7 +27,7 @@ pub(super) fn cross(center: Point, radius: f64) -> Html {
     path("cross", format!("M{corner}l{side} {side}m0 -{side}l-{side} {side}"))
 }
 
-/// A record, in the colours of `class`, with its key if that is given. A key that is too long for its place gets smaller letters.
+/// A record, styled by `class` and labelled with its key if it has one. The font shrinks to fit a long key.
 pub(super) fn record(class: &'static str, area: Rect, radius: f64, key: &Key) -> Html {
     let label = key.as_deref().map(|key| {
         let size = (area.height * 0.62).min(15.0).min(area.width * 1.5 / key.chars().count().max(1) as f64);
@@ -36,13 +36,13 @@ pub(super) fn record(class: &'static str, area: Rect, radius: f64, key: &Key) ->
     html! { <g {class}>{ rect("body", area, radius) }{ for label }</g> }
 }
 
-/// The mark of an ack.
+/// The check mark that represents an ack.
 pub(super) fn tick(center: Point) -> Html {
     let d = format!("M{}l2.5 2.8 4.5-5.5", Point::new(center.x - 3.5, center.y));
     html! { <g class="tick">{ rect("body", Rect::around(center, 15.0, 15.0), 3.0) }<path {d} /></g> }
 }
 
-/// An area of the drawing for HTML controls, which then scale with it.
+/// Embeds HTML controls in an area of the SVG drawing, so that they scale with it.
 pub(super) fn embed(area: Rect, content: Html) -> Html {
     html! {
         <foreignObject x={n(area.x)} y={n(area.y)} width={n(area.width)} height={n(area.height)}>

@@ -1,4 +1,4 @@
-//! Draws the messages in flight, each at its place on the way between two nodes.
+//! Draws the messages in flight, each at its current position between two nodes.
 
 use super::layout::{Layout, Rect};
 use super::shapes::{circle, cross, path, record, rect, text, tick};
@@ -12,10 +12,10 @@ pub(super) fn token(token: &Token, layout: &Layout, picture: &Picture, lang: Lan
     draw(token, layout, picture, lang).unwrap_or_default()
 }
 
-/// `None` if one of its ends is not in the picture.
+/// Returns `None` if the sender or the receiver is not in the picture.
 fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option<Html> {
     let (from, to, share) = (token.from.0, token.to.0, token.progress as f64 / 1e6);
-    // Where a record stands, or will stand, in a broker's log.
+    // The centre of a record's cell in a broker's log. Without an offset, the cell of the next record to be appended.
     let cell = |broker: i32, partition: i32, offset: Option<i64>| {
         let partition = picture.cluster.partitions().find(|view| view.partition.partition == partition)?;
         let log = partition.log_on(broker)?;
@@ -36,7 +36,7 @@ fn draw(token: &Token, layout: &Layout, picture: &Picture, lang: Lang) -> Option
             let x = cell(to, *partition, None)?.x.min(leader.right() - 26.0);
             let (start, end) = if follower.y < leader.y { (follower.bottom(), leader.y) } else { (follower.y, leader.bottom()) };
             let at = Point::new(x, start + (end - start) * share);
-            // A request that has only just left waits with the picture, and would look like a part of it.
+            // Hide a request that has only just been sent: while playback is paused, it would look like part of the static picture.
             (share > 0.2).then(|| {
                 html! {
                     <g class="fetch">
@@ -79,11 +79,11 @@ fn size(layout: &Layout, keys: &[Key]) -> (f64, f64) {
     (if has_key { layout.fold(60.0, 42.0) } else { layout.fold(20.0, 13.0) }, layout.fold(26.0, 19.0))
 }
 
-/// The records of one message, one behind the other.
+/// Draws the records of one message in a line along the path.
 fn train(class: &'static str, layout: &Layout, way: &Path, share: f64, keys: &[Key]) -> Html {
     let (width, height) = size(layout, keys);
     let records = keys.iter().enumerate().rev().map(|(index, key)| {
-        // They spread out on the way, and close up again at its end.
+        // The records spread out in the middle of the path and close up again at its end.
         let behind = index as f64 * (width + 4.0) * (4.0 * share * (1.0 - share)).min(way.length() / 400.0);
         let at = way.at_length((share * way.length() - behind).max(0.0));
         // On a phone the links run along the edges, where half of a record would be cut off.

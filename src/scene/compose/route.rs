@@ -1,4 +1,4 @@
-//! The way a message takes across the stage.
+//! Computes the route of a message across the stage.
 
 use crate::scene::layout::{End, Layout};
 use crate::scene::path::{Path, Point};
@@ -8,9 +8,9 @@ use crate::scene::path::{Path, Point};
 pub(super) enum Way {
     /// Between a client and a port, or between two nodes.
     Line,
-    /// To a port, and down into the log.
+    /// From a client to a broker's port, then down into the log.
     Drop,
-    /// Out of the log, and from a port on.
+    /// Out of the log to a broker's port, then to a consumer.
     Rise,
     /// Along the partition's lane.
     Lane,
@@ -33,7 +33,7 @@ impl Route {
         Route { path, cut_at }
     }
 
-    /// The route between two nodes; `x` is the record's place in the log, for the ways that lead there.
+    /// The route between two nodes. `x` is the record's position in the log, and is ignored for `RouteKind::Line`.
     pub(super) fn new(layout: &Layout, from: End, to: End, way: Way, x: f64) -> Route {
         match (from, to) {
             (one, other) if one == other => {

@@ -1,4 +1,4 @@
-//! A group in this run and in its twins with other protocols.
+//! Compares a group in this run with the same group in twin runs that use other rebalance protocols.
 
 use super::ownership::{GroupFacts, Ownership, SETTLES};
 use crate::lab::Lab;
@@ -10,14 +10,14 @@ use crate::sim::{Micros, SECOND};
 use crate::world::account::{Client, Tally};
 use std::rc::Rc;
 
-/// What a run did to a group.
+/// The history of a group in one run.
 #[derive(Clone, Debug, Default)]
 pub struct Course {
     pub run: GroupFacts,
     pub owned: Ownership,
-    /// What it did to its clients since the group's first member was opened.
+    /// The impact on clients since the group's first member was created.
     summary: Summary,
-    /// Somebody has waited for more than a moment.
+    /// Whether a client has been waiting for more than a second, for an ack or to read available records.
     is_behind: bool,
 }
 
@@ -36,7 +36,7 @@ impl Course {
     }
 }
 
-/// All of them follow the playhead.
+/// A group's history in this run and in its twins, all following the playhead.
 #[derive(Clone, Debug, Default)]
 pub struct Compared {
     pub this: Course,
@@ -44,7 +44,7 @@ pub struct Compared {
 }
 
 impl Compared {
-    /// Repeats the run for at most `steps`, with all these protocols; false if there is nothing left to do.
+    /// Advances one twin per protocol, by at most `steps` steps in total. Returns false if there is nothing left to do.
     pub fn advance(&mut self, lab: &Lab, group: &Rc<str>, protocols: &[GroupProtocol], steps: usize) -> bool {
         let change = |protocol: &GroupProtocol| Change::Protocol { group: group.clone(), protocol: *protocol };
         if !self.twins.iter().map(|(_, twin, _)| &twin.change).eq(&protocols.iter().map(change).collect::<Vec<_>>()) {
@@ -55,7 +55,7 @@ impl Compared {
         let each = steps / self.twins.len().max(1);
         let mut is_busy = false;
         for (_, twin, course) in &mut self.twins {
-            // Nothing more happens to a group at rest, and repeating that would only take time from what moves.
+            // A settled group doesn't change any more, so don't spend time simulating its twin.
             is_busy |= !rests(twin, course, lab, last) && twin.follow(lab, each);
         }
         is_busy
@@ -68,20 +68,20 @@ impl Compared {
         self.twins.iter_mut().for_each(|(_, twin, course)| course.follow(&twin.lab, group));
     }
 
-    /// What the run did to the group, and what it did with the other protocols.
+    /// The group's statistics in this run, and in the twin of each other protocol.
     pub fn tallies(&mut self, lab: &Lab, group: &Rc<str>) -> (Tally, Vec<(GroupProtocol, Tally)>) {
         let twins = self.twins.iter_mut().map(|(protocol, twin, course)| (*protocol, course.tally(&twin.lab, group).unwrap_or_default()));
         (self.this.tally(lab, group).unwrap_or_default(), twins.collect())
     }
 
-    /// When something last happened to the group in this run; `None` while it rebalances.
+    /// The time of the last command or group fact in this run; `None` while the group rebalances.
     fn last(&self, lab: &Lab) -> Option<Micros> {
         let command = lab.applied().checked_sub(1).and_then(|last| lab.commands().get(last)).map(|recorded| recorded.when.at);
         let fact = self.this.run.facts.last().map(|entry| entry.at);
         self.this.owned.is_settled(lab.now()).then(|| command.max(fact).unwrap_or(0))
     }
 
-    /// The twin with a protocol, and how far it has come, in hundredths.
+    /// The twin for a protocol, with its partition ownership and its progress in percent.
     pub fn twin(&self, lab: &Lab, protocol: GroupProtocol) -> Option<(&Twin, &Ownership, u8)> {
         let (_, twin, course) = self.twins.iter().find(|(other, ..)| *other == protocol)?;
         let is_there = twin.is_at(lab.now()) || rests(twin, course, lab, self.last(lab));
@@ -91,7 +91,7 @@ impl Compared {
     }
 }
 
-/// Whether a twin has had all that the run had, and time to answer it.
+/// Whether a twin has applied all of the run's commands and its group has settled since.
 fn rests(twin: &Twin, course: &Course, lab: &Lab, last: Option<Micros>) -> bool {
     let now = twin.lab.now();
     let has_answered = || course.owned.is_settled(now) && last.is_some_and(|last| now > last + SETTLES);

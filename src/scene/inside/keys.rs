@@ -1,27 +1,27 @@
-//! Where the keys of a list go: the partition that two clients choose for each, how many records each partition gets, and which keys move
-//! when partitions are added.
+//! Maps a list of keys to partitions: the partition that each of two clients chooses per key, the number of records per partition, and the
+//! keys that move when partitions are added.
 
 use crate::kafka::clients::producer::partitioner::KeyHash;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// The most keys that are read from a list or a pattern.
+/// The maximum number of keys read from a list or generated from a pattern.
 pub const MOST_KEYS: usize = 100_000;
-/// The most partitions that are looked at.
+/// Larger partition counts are clamped to this.
 pub const MOST_PARTITIONS: u32 = 1_000;
 
-/// A client that many people use, with its default or a common partitioner.
+/// A popular client library with its default or a commonly used partitioner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyClient {
     pub name: &'static str,
     pub partitioner: &'static str,
-    /// What chooses it in this simulation's producers (`partitioner=…`); nothing for Java's default.
+    /// The `partitioner=…` value that selects this behaviour in simulated producers; `None` for Java's default.
     pub config: Option<&'static str>,
-    /// Clients that do the same.
+    /// Other clients that partition the same way.
     pub also: &'static str,
 }
 
-/// The first is what all others are compared to.
+/// The clients to choose from. The first is the baseline for comparisons.
 pub const CLIENTS: &[KeyClient] = &[
     KeyClient { name: "Java", partitioner: "murmur2", config: None, also: "franz-go, Kafka Streams" },
     KeyClient {
@@ -51,18 +51,18 @@ pub struct KeyRow {
     pub records: u32,
 }
 
-/// A list of records' keys.
+/// The distinct keys of a list of records, with their frequencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Keys {
-    /// The most frequent first, and otherwise as they came.
+    /// Ordered by descending frequency, then by first appearance.
     pub rows: Vec<KeyRow>,
     pub records: u32,
-    /// Lines that were left out because there were too many.
+    /// The number of lines beyond [`MAX_KEYS`], which were ignored.
     pub left_out: usize,
 }
 
 impl Keys {
-    /// One record's key on each line. Empty lines don't count.
+    /// Parses a text with one record's key per line. Empty lines are skipped.
     pub fn read(text: &str) -> Keys {
         let mut lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
         let mut at: BTreeMap<&str, usize> = BTreeMap::new();
@@ -80,7 +80,7 @@ impl Keys {
         keys
     }
 
-    /// The list that a pattern stands for: `user-{1..200}` is 200 keys. Without a range it is one key.
+    /// Expands a pattern to a list of keys: `user-{1..200}` gives 200 keys. A pattern without a range is a single key.
     pub fn generate(pattern: &str) -> String {
         let range = pattern.split_once('{').and_then(|(before, rest)| {
             let (range, after) = rest.split_once('}')?;
@@ -93,13 +93,13 @@ impl Keys {
     }
 }
 
-/// Where the keys go with two clients.
+/// The partitions that two clients choose for the same keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placed {
     pub partitions: u32,
     /// For each key, its partition by the first client and by the second.
     pub places: Vec<[u32; 2]>,
-    /// For each partition, its records by either client.
+    /// For each partition, the number of records from the first client and from the second.
     pub records: Vec<[u32; 2]>,
     /// How many keys go to different partitions.
     pub differ: usize,
@@ -121,7 +121,7 @@ impl Placed {
     }
 }
 
-/// How many keys a client sends to the same partition as another.
+/// Counts the keys that both clients send to the same partition.
 pub fn agreement(keys: &Keys, one: KeyHash, other: KeyHash, partitions: u32) -> usize {
     if one == other {
         return keys.rows.len();
@@ -131,12 +131,12 @@ pub fn agreement(keys: &Keys, one: KeyHash, other: KeyHash, partitions: u32) -> 
     keys.rows.iter().filter(|row| agree(&row.key)).count()
 }
 
-/// What becomes of the keys when a topic gets more partitions.
+/// How keys move when a topic gets more partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Moved {
     pub from: u32,
     pub to: u32,
-    /// How many keys go from each partition to each, in order.
+    /// `(old partition, new partition, number of keys)`, sorted by partition.
     pub flows: Vec<(u32, u32, usize)>,
     pub moved: usize,
 }
@@ -154,7 +154,7 @@ impl Moved {
     }
 }
 
-/// Keys that a shop might have, a few of them much more often than the others.
+/// Example keys, one per line: customer names with a skewed distribution.
 pub fn example() -> String {
     const NAMES: &[&str] = &[
         "acme",
@@ -178,6 +178,6 @@ pub fn example() -> String {
         "massive",
         "gringotts",
     ];
-    // The n-th has a share of 1/n, as names in real lists do.
+    // The n-th name's frequency is proportional to 1/n, as is typical of real data.
     (1..).zip(NAMES).flat_map(|(rank, name)| std::iter::repeat_n(format!("{name}\n"), 60 / rank + 1)).collect()
 }

@@ -1,5 +1,5 @@
-//! The members of a group at a glance: what each reads, how far it lags, who is idle and who can't keep up; and how other assignors would
-//! have shared the same partitions out.
+//! An overview of a group's members: their partitions and lag, which are idle or falling behind, and how other assignors would have
+//! assigned the same partitions.
 
 use super::compared::Compared;
 use super::ownership::Ownership;
@@ -17,9 +17,9 @@ use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// Whether a lag grows is judged by what happened in this time.
+/// The time window used to decide whether a lag is growing.
 pub const LATELY: Micros = 5 * SECOND;
-/// So few records are always on their way.
+/// A lag of up to this many records is normal, because some records are always in flight.
 const FEW: i64 = 5;
 
 /// A partition in a member's tile.
@@ -29,7 +29,7 @@ pub struct Reads {
     /// The next offset it will read, once it has a position.
     pub next: Option<i64>,
     pub lag: i64,
-    /// Whether more records arrived lately than were read, and not just a few are left.
+    /// Whether more records arrived recently than were read, and the lag is above the normal level.
     pub grows: bool,
 }
 
@@ -40,7 +40,7 @@ pub struct Tile {
     pub name: Rc<str>,
     pub up: bool,
     pub reads: Vec<Reads>,
-    /// Records that arrived for it lately, and that it read.
+    /// The number of records recently committed to its partitions. `read` is the number that it read in the same time.
     pub arrived: i64,
     pub read: i64,
 }
@@ -55,12 +55,12 @@ impl Tile {
     }
 }
 
-/// What members are counted by.
+/// A category by which members are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Glance {
-    /// It reads so many partitions; none is idle.
+    /// Members with this number of partitions; 0 means idle.
     Partitions(usize),
-    /// Its lag grows.
+    /// Members whose lag is growing.
     Grows,
 }
 
@@ -73,18 +73,18 @@ impl Glance {
     }
 }
 
-/// How a protocol shares the partitions out.
+/// How a protocol distributes the partitions over the members.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Dealt {
-    /// Those that come to the same.
+    /// The protocols that lead to this distribution.
     pub protocols: Vec<GroupProtocol>,
     pub is_this_run: bool,
     pub stopped: Option<Stopped>,
-    /// How far the twin has come, in hundredths.
+    /// The twin's progress in percent.
     pub progress: u8,
-    /// Whether everything has been handed out; until then the shares say little.
+    /// Whether all partitions have been assigned. Until then `shares` is not meaningful.
     pub is_settled: bool,
-    /// How many members read so many partitions.
+    /// `(number of partitions, number of members that have that many)`.
     pub shares: Vec<(usize, usize)>,
 }
 
@@ -96,12 +96,12 @@ pub struct MembersInside {
     pub topics: usize,
     pub lag: i64,
     pub most_lag: i64,
-    /// How many members there are of each kind.
+    /// The number of members in each category.
     pub glances: Vec<(Glance, usize)>,
     pub dealt: Vec<Dealt>,
 }
 
-/// What the other assignors are, besides a group's own.
+/// The protocols to compare with the group's `own`.
 pub fn others(own: GroupProtocol) -> Vec<GroupProtocol> {
     let classic = Assignor::ALL.iter().map(|assignor| GroupProtocol::Classic(*assignor));
     classic.chain([GroupProtocol::Consumer(ServerAssignor::Uniform)]).filter(|other| *other != own).collect()
@@ -135,7 +135,7 @@ pub fn read(compared: &mut Compared, lab: &Lab, group: &Rc<str>) -> Option<Membe
     })
 }
 
-/// Names in the order that people expect: w-9 before w-10.
+/// A key for natural sort order: `w-9` comes before `w-10`.
 fn natural(name: &str) -> (String, u64) {
     let number = name.len() - name.bytes().rev().take_while(u8::is_ascii_digit).count();
     (name[..number].to_owned(), name[number..].parse().unwrap_or(0))
@@ -160,7 +160,7 @@ fn tile(world: &World, owned: &Ownership, name: &Rc<str>, arrived: &Arrived, rea
 type Arrived<'a> = BTreeMap<&'a TopicPartition, i64>;
 type Read<'a> = BTreeMap<(NodeId, &'a TopicPartition), i64>;
 
-/// How many records of each partition were committed lately, and how many each consumer read.
+/// How many records of each partition were committed recently, and how many each consumer read.
 fn lately(lab: &Lab) -> (Arrived<'_>, Read<'_>) {
     let (mut arrived, mut read) = (Arrived::new(), Read::new());
     let since = lab.now() - LATELY;
@@ -174,7 +174,8 @@ fn lately(lab: &Lab) -> (Arrived<'_>, Read<'_>) {
     (arrived, read)
 }
 
-/// How many members read so many partitions. Who was thrown out still knows its own, and reads none.
+/// Counts the members by their number of partitions. A member that left after a poll timeout counts as having none, although it still has
+/// its old assignment.
 fn shares(world: &World, owned: &Ownership, group: &str) -> Vec<(usize, usize)> {
     let mut shares: SortedMap<usize, usize> = SortedMap::new();
     for member in members(world, group).filter(|member| world.client(&member.name).is_some_and(|node| world.is_up(node))) {

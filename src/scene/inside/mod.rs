@@ -1,4 +1,4 @@
-//! The values of opened things: what is true now inside a client, a group or a partition, and how it came about.
+//! Data for the detail views of an opened client, group or partition: its current internal state and the history that led to it.
 
 pub mod compared;
 pub mod keys;

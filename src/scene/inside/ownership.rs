@@ -1,4 +1,4 @@
-//! Who read which partition of a group, and when, from the facts of a run.
+//! Derives from a run's facts which member of a group owned which partition, and when.
 
 use crate::kafka::fact::Fact;
 use crate::kafka::record::TopicPartition;
@@ -16,7 +16,7 @@ pub struct GroupFacts {
     group: Option<Rc<str>>,
     cursor: Cursor,
     pub facts: Vec<Rc<Entry>>,
-    /// Their numbers in the run.
+    /// The number that each of `facts` has in the run.
     pub numbers: Vec<u64>,
 }
 
@@ -34,19 +34,19 @@ impl GroupFacts {
     }
 }
 
-/// A partition in the hands of a member.
+/// A period in which a member owned a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holding {
     pub member: NodeId,
     pub partition: TopicPartition,
     pub from: Micros,
-    /// `None` while it lasts.
+    /// `None` if the member still owns the partition.
     pub to: Option<Micros>,
-    /// The fact that gave it, by its index.
+    /// The index of the fact that assigned the partition.
     pub fact: usize,
 }
 
-/// A time in which a member does not call `poll()`.
+/// A period in which a member does not call `poll()`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Busy {
     pub member: NodeId,
@@ -54,20 +54,20 @@ pub struct Busy {
     pub to: Option<Micros>,
 }
 
-/// A stable group hands its partitions out within two heartbeats.
+/// A stable group assigns its partitions within two heartbeats.
 pub(super) const SETTLES: Micros = 10 * SECOND;
 
-/// What the facts about a group add up to.
+/// The history of a group's membership and partition ownership.
 #[derive(Clone, Debug, Default)]
 pub struct Ownership {
     /// In the order in which they began.
     pub holdings: Vec<Holding>,
     pub busy: Vec<Busy>,
-    /// When each member was told its partitions, even if there were none.
+    /// When each member received an assignment, even an empty one.
     pub told: Vec<(NodeId, Micros)>,
     /// When each process ended.
     pub ended: Vec<(NodeId, Micros)>,
-    /// Members that joined, as the coordinator calls them.
+    /// The members that joined, by their member ids.
     pub joined: Vec<(Rc<str>, Micros)>,
     /// Members that left because they did not poll in time.
     pub overdue: Vec<(NodeId, Micros)>,
@@ -75,21 +75,21 @@ pub struct Ownership {
     pub expired: Vec<(Rc<str>, Micros)>,
     /// The index of the fact that began the latest rebalance.
     pub began: Option<usize>,
-    /// The present holdings, by their index.
+    /// The index in `holdings` of each current ownership.
     held: BTreeMap<(NodeId, TopicPartition), usize>,
     /// How many members read each partition that was ever read.
     readers: BTreeMap<TopicPartition, usize>,
-    /// Since when the group is stable by the coordinator's word; `None` while it rebalances.
+    /// Since when the coordinator has considered the group stable; `None` while it rebalances.
     stable_since: Option<Micros>,
-    /// A reader has died, and the coordinator doesn't know yet.
+    /// Whether a consumer has died and the coordinator has not noticed yet.
     is_missed: bool,
-    /// How many facts were read, and the last of them.
+    /// The number of facts read so far; `last` is the last of them.
     read: usize,
     last: Option<Rc<Entry>>,
 }
 
 impl Ownership {
-    /// Reads the facts up to an instant, in both directions. `name` gives the name of a client.
+    /// Reads the facts up to `until`, starting over after a rewind. `name` returns the name of a client.
     pub fn follow(&mut self, facts: &[Rc<Entry>], until: Micros, name: &dyn Fn(NodeId) -> Rc<str>) {
         let is_known = |last: &Rc<Entry>| last.at <= until && facts.get(self.read - 1).is_some_and(|entry| Rc::ptr_eq(entry, last));
         if !self.last.as_ref().is_none_or(is_known) {
@@ -123,7 +123,7 @@ impl Ownership {
                 partitions.iter().for_each(|partition| self.hold(node, partition, at));
             }
             Fact::PartitionsRevoked { partitions, .. } => self.release(node, at, |partition| partitions.contains(partition)),
-            // It is no member any more, whatever it still works on.
+            // The consumer has left the group, even if it is still processing records.
             Fact::PollOverdue { .. } => {
                 self.overdue.push((node, at));
                 self.release(node, at, |_| true);
@@ -185,13 +185,13 @@ impl Ownership {
         self.busy.iter_mut().filter(|busy| busy.member == member && busy.to.is_none()).for_each(|busy| busy.to = Some(at));
     }
 
-    /// Whether a member left because it did not poll in time, and has not been told anything since.
+    /// Whether a member left because it did not poll in time, and has received no assignment since.
     pub fn is_out(&self, member: NodeId) -> bool {
         let latest = |list: &[(NodeId, Micros)]| list.iter().rev().find(|(node, _)| *node == member).map(|(_, at)| *at);
         latest(&self.overdue).is_some_and(|at| latest(&self.told).is_none_or(|told| told < at))
     }
 
-    /// Whether the group is stable and each of its partitions has a reader, or had the time to get one: nobody may want a topic any more.
+    /// Whether the group is stable and each partition has a reader, or has had time to get one (a topic may have no subscribers left).
     pub fn is_settled(&self, now: Micros) -> bool {
         let is_read = || self.readers.values().all(|count| *count > 0);
         self.stable_since.is_some_and(|since| is_read() || (!self.is_missed && now - since > SETTLES))

@@ -7,19 +7,19 @@ use crate::sim::{Micros, NodeId};
 use crate::world::World;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With more partitions than this, those without an open record are only counted.
+/// With more partitions than this, those without pending records are only counted.
 const ROWS: usize = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerInside {
     /// The producer id and epoch.
     pub identity: Option<(i64, i16)>,
-    /// How many bytes of `buffer.memory` are taken, and how many there are.
+    /// The used and the total bytes of `buffer.memory`.
     pub memory: (i64, i64),
     /// Records whose `send()` still waits for metadata or memory.
     pub blocked: usize,
     pub rows: Vec<Row>,
-    /// Partitions that are not shown.
+    /// The number of partitions that are not shown.
     pub others: usize,
     /// `max.in.flight.requests.per.connection`.
     pub slots: usize,
@@ -28,16 +28,16 @@ pub struct ProducerInside {
     pub life: Option<Life>,
 }
 
-/// What the producer has for one partition.
+/// The producer's batches for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     pub partition: TopicPartition,
-    /// As the producer knows it.
+    /// The leader according to the producer's metadata.
     pub leader: Option<i32>,
     pub batches: Vec<Batch>,
     /// Whether there were earlier batches.
     pub older: bool,
-    /// Later records that have no room.
+    /// The number of later records that don't fit into the row.
     pub more: usize,
 }
 
@@ -48,22 +48,22 @@ pub struct Batch {
     pub state: BatchState,
     /// How many requests have carried it.
     pub tries: usize,
-    /// How long it still waits for more records, or to go again.
+    /// The remaining linger time or retry backoff.
     pub left: Option<Micros>,
     pub is_picked: bool,
 }
 
-/// A connection to a broker, with the requests that have no answer yet.
+/// A connection to a broker, with its in-flight requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Connection {
     pub broker: i32,
-    /// The Produce requests: how many records of which partitions.
+    /// For each Produce request, the number of records per partition.
     pub requests: Vec<Vec<(TopicPartition, usize)>>,
-    /// Requests of other kinds, which take a slot too.
+    /// The number of other in-flight requests, which also count towards the limit.
     pub others: usize,
 }
 
-/// One batch from `send()` to its end.
+/// The history of one batch, from `send()` until it is acknowledged or fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Life {
     pub partition: TopicPartition,
@@ -75,9 +75,9 @@ pub struct Life {
     /// How the last request failed.
     pub error: Option<ErrorCode>,
     pub created_at: Micros,
-    /// The present instant, or its end.
+    /// When the batch completed, or the current time if it is still pending.
     pub until: Micros,
-    /// What happened and what a timer will do, in order.
+    /// Past events and scheduled timer events, in time order.
     pub steps: Vec<(Micros, Step)>,
     pub timers: Vec<Timer>,
 }
@@ -86,16 +86,16 @@ pub struct Life {
 pub enum Step {
     Created,
     Sent,
-    /// A request with it failed.
+    /// A request that carried the batch failed.
     Refused,
     Acknowledged,
     Failed,
     Now,
-    /// It is sent, or sent again.
+    /// The batch will be sent or retried.
     WillGo,
-    /// The request ends without an answer.
+    /// The request will time out unless a response arrives.
     WillTimeOut,
-    /// It fails unless it is acknowledged before.
+    /// The batch will fail unless it is acknowledged first.
     WillFail,
 }
 
@@ -105,13 +105,14 @@ pub struct Timer {
     /// The configuration's name.
     pub name: &'static str,
     pub length: Micros,
-    /// When it ran.
+    /// The periods in which the timer ran.
     pub runs: Vec<(Micros, Micros)>,
-    /// When the last of them ends, if it still runs.
+    /// When the timer expires, if it is still running.
     pub ends_at: Option<Micros>,
 }
 
-/// `picked` is a record whose batch is shown in detail, and `room` how many records a row has room for.
+/// Builds the detail view of a producer. `picked` is a record whose batch is shown in detail, and `room` is the number of records that fit
+/// in a row.
 pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) -> Option<ProducerInside> {
     let client = &world.producer(node)?.client;
     let reports = client.batches();
@@ -148,7 +149,7 @@ pub fn read(world: &World, node: NodeId, picked: Option<RecordId>, room: usize) 
     })
 }
 
-/// The batch of a record, or else the one that most needs an explanation.
+/// The batch that contains `record`; otherwise the oldest retrying batch, the oldest pending one, or the last to complete.
 fn pick(reports: &[BatchReport], record: Option<RecordId>) -> Option<&BatchReport> {
     let asked = record.and_then(|record| reports.iter().find(|report| report.records.contains(&record)));
     let oldest = |is: fn(&BatchReport) -> bool| reports.iter().filter(|report| is(report)).min_by_key(|report| report.created_at);

@@ -1,5 +1,5 @@
-//! The latest rebalance of a group: who owns what, who gives up what, who stands still, and for how long; in this run and, with the same
-//! commands, under other protocols.
+//! The latest rebalance of a group: which members own and revoke which partitions, and how long they stop consuming. Covers this run and
+//! twins with the same commands but other protocols.
 
 use super::compared::Compared;
 use super::ownership::Ownership;
@@ -15,49 +15,48 @@ use crate::world::account::Tally;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// With more partitions than this, those of a member that fare alike share a line.
+/// With more partitions than this, a member's partitions with the same history share a line.
 const SINGLE_LINES: usize = 12;
-/// With more members than this, only those are shown whose partitions change.
+/// With more members than this, only members affected by the rebalance are shown.
 const ALL_MEMBERS: usize = 6;
-/// The most members shown.
 const MOST_MEMBERS: usize = 12;
 
-/// Whatever lasts less than the longest wait divided by this counts as no wait.
+/// A wait of at most the longest wait divided by this number is ignored.
 pub const SHORT: Micros = 20;
 
-/// What a partition waits for that nobody reads.
+/// What a partition without a reader is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Waits {
-    /// A member calls `poll()` again.
+    /// This member must call `poll()` again.
     Poll(Rc<str>),
-    /// The session of a dead member ends.
+    /// The session of this dead member must expire.
     Session(Rc<str>),
-    /// Everybody has joined again.
+    /// All members must rejoin.
     Joins,
-    /// A member's next heartbeat, whose answer gives it the partition. Which member that is shows only then.
+    /// A member's next heartbeat response will assign the partition. The member is only known once that has happened.
     Heartbeat(Option<Rc<str>>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Bar {
-    /// Its reader keeps it, or gets it back.
+    /// The partition's owner keeps it, or gets it back.
     Stays,
-    /// It goes to another reader.
+    /// The partition moves to another member.
     Moves,
     Unread(Waits),
 }
 
-/// A stretch of time in a line.
+/// A period of time on a partition's line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stretch {
     pub from: Micros,
     pub to: Micros,
     pub bar: Bar,
-    /// In this run, the fact that gave or took the partitions.
+    /// The number of the fact that assigned the partitions; `None` in a twin.
     pub fact: Option<u64>,
 }
 
-/// Partitions in the hands of a member, or on their way to it.
+/// The line for partitions that a member owns or is about to receive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     pub partitions: Vec<TopicPartition>,
@@ -80,7 +79,7 @@ pub struct MemberRow {
     pub stopped: Micros,
 }
 
-/// A partition goes from the line of one member to that of another: member and line, by their indices.
+/// A partition moving between members. `from` and `to` are `(member index, line index)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Handover {
     pub at: Micros,
@@ -92,54 +91,55 @@ pub struct Handover {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Newcomer {
     pub name: Rc<str>,
-    /// How long after the beginning it read its first partition, and the last of those that it got.
+    /// The time from the start of the rebalance until the member received its first partition, and its last.
     pub reads: Option<(Micros, Micros)>,
 }
 
-/// The figures of a rebalance. Of what is far shorter than the longest wait ([`SHORT`]) nothing is counted: it would hide who really waited.
+/// The statistics of a rebalance. Waits far shorter than the longest ([`NEGLIGIBLE_WAIT_DIVISOR`]) are left out, because they would obscure
+/// the significant ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Figures {
     /// Members that had to stop reading, and for how long; the longest first.
     pub stopped: Vec<(Rc<str>, Micros)>,
-    /// How many partitions nobody read for a while, of how many, and the longest time.
+    /// The number of partitions that were without a reader for a while, out of `partitions`. `longest` is the longest such time.
     pub unread: usize,
     pub partitions: usize,
     pub longest: Micros,
     pub newcomers: Vec<Newcomer>,
-    /// How long it took until every partition was read again; `None` as long as one isn't.
+    /// How long it took until every partition had a reader again; `None` while one still has none.
     pub over: Option<Micros>,
 }
 
-/// How a run went with one protocol.
+/// How the rebalance went with one protocol.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lived {
     pub protocol: GroupProtocol,
     pub is_this_run: bool,
-    /// Why there are no figures.
+    /// Why the twin stopped, in which case there are no statistics.
     pub stopped: Option<Stopped>,
-    /// How far a twin has come, in hundredths.
+    /// The twin's progress in percent.
     pub progress: u8,
     pub members: Vec<MemberRow>,
-    /// Members that just keep what they have, and aren't shown.
+    /// The number of members that are not shown.
     pub others: usize,
     pub handovers: Vec<Handover>,
     pub figures: Figures,
-    /// What the whole run did to the group.
+    /// The group's statistics over the whole run.
     pub tally: Tally,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct RebalanceInside {
-    /// When it began: the act or timer that it goes back to.
+    /// When the rebalance began: the time of the command or timer that caused it.
     pub began: Micros,
-    /// The time axis.
+    /// The start of the time axis, which ends at `to`.
     pub from: Micros,
     pub to: Micros,
-    /// Eager, cooperative, KIP-848.
+    /// The results for the eager, cooperative and KIP-848 protocols, in that order.
     pub lived: Vec<Lived>,
 }
 
-/// The three ways to rebalance; the one that the run itself has comes with its own assignor.
+/// The eager, cooperative and KIP-848 protocols. The run's `own` protocol keeps its assignor.
 fn ways(own: GroupProtocol) -> [GroupProtocol; 3] {
     let is_eager = !own.keeps_partitions();
     let is_modern = matches!(own, GroupProtocol::Consumer(_));
@@ -150,7 +150,7 @@ fn ways(own: GroupProtocol) -> [GroupProtocol; 3] {
     ]
 }
 
-/// Those that the run needs a twin for.
+/// The compared protocols other than `own`, each of which needs a twin.
 pub fn others(own: GroupProtocol) -> Vec<GroupProtocol> {
     ways(own).into_iter().filter(|way| *way != own).collect()
 }
@@ -182,7 +182,7 @@ pub fn read(compared: &mut Compared, lab: &Lab, group: &Rc<str>) -> Option<Rebal
     Some(RebalanceInside { began, from, to, lived: ways(own).into_iter().map(lived).collect() })
 }
 
-/// When a partition last changed hands.
+/// When a partition was last assigned or revoked.
 fn last_change(owned: &Ownership) -> Option<Micros> {
     owned.holdings.iter().flat_map(|held| [Some(held.from), held.to]).flatten().max()
 }
@@ -203,7 +203,8 @@ impl Lived {
     }
 }
 
-/// The time that is looked at: since a rebalance began, until the playhead. The picture begins a little earlier, and may end earlier.
+/// The analysed period runs from `began`, the start of the rebalance, to `now`. The drawn period, `from` to `to`, starts a little earlier
+/// and may end earlier.
 #[derive(Clone, Copy, Debug)]
 struct Window {
     from: Micros,
@@ -212,11 +213,11 @@ struct Window {
     to: Micros,
 }
 
-/// A partition's readers in the window, in order: member, from, to, and the fact that gave it.
+/// A partition's readers in the window, in order, as `(member, from, to, index of the assigning fact)`.
 type Readers = Vec<(NodeId, Micros, Micros, usize)>;
 
 impl Window {
-    /// Who read each partition of the group in the window.
+    /// The readers of each of the group's partitions in the window.
     fn readers(&self, owned: &Ownership) -> BTreeMap<TopicPartition, Readers> {
         let mut readers: BTreeMap<TopicPartition, Readers> = BTreeMap::new();
         for held in &owned.holdings {
@@ -230,7 +231,7 @@ impl Window {
         readers
     }
 
-    /// The times in which nobody reads a partition, with the next reader if there is one.
+    /// The periods in which a partition has no reader, each with the next reader if there is one.
     fn gaps(&self, readers: &Readers) -> Vec<(Micros, Micros, Option<NodeId>)> {
         let mut gaps = Vec::new();
         let mut read_until = readers.first().map_or(self.began, |(_, _, to, _)| self.began.min(*to));
@@ -289,7 +290,7 @@ impl Window {
             }
         }
         for row in &mut rows {
-            // What a member had stands over what it gets.
+            // A member's previous partitions come before those that it receives.
             row.lines.sort_by_cached_key(|line| line.stretches.first().map(|first| first.from > self.began));
         }
         figures.stopped = rows.iter().filter(|row| row.stopped > 0).map(|row| (row.name.clone(), row.stopped)).collect();
@@ -336,7 +337,7 @@ impl Window {
         MemberRow {
             node,
             name: name.clone(),
-            // A member that lost its place and joins again isn't new.
+            // A member that was removed and rejoins isn't a newcomer.
             joined: joined.filter(|_| !had),
             ended,
             lines: Vec::new(),
@@ -345,7 +346,7 @@ impl Window {
         }
     }
 
-    /// How long a member had nothing to read: from giving up its last partition until it was told what it has next.
+    /// How long a member had nothing to read: from revoking its last partition until its next assignment.
     fn stopped(&self, owned: &Ownership, node: NodeId) -> Micros {
         let held: Vec<_> = owned.holdings.iter().filter(|held| held.member == node).collect();
         let given_up: BTreeSet<Micros> = held.iter().filter_map(|held| held.to).filter(|to| *to >= self.began).collect();
@@ -356,7 +357,7 @@ impl Window {
         stops
             .map(|at| match told(at) {
                 Some(told) => told - at,
-                // Without partitions in a stable group it is idle, which is no stop.
+                // A member without partitions in a stable group is idle, not stopped.
                 None if owned.is_settled(self.now) && !owned.is_out(node) => 0,
                 None => self.now - at,
             })
@@ -378,7 +379,7 @@ impl Window {
         next: Option<NodeId>,
         name: &dyn Fn(NodeId) -> Rc<str>,
     ) -> Waits {
-        // The one whose silence ended last is the one that the others waited for.
+        // The other members waited for the member that resumed polling last.
         let is_modern = matches!(protocol, GroupProtocol::Consumer(_));
         let silent = owned.busy.iter().filter(|busy| busy.from < to && busy.to.is_none_or(|until| until > from));
         let silent = silent.filter(|busy| !is_modern || next == Some(busy.member)).max_by_key(|busy| busy.to.unwrap_or(Micros::MAX));
@@ -388,7 +389,7 @@ impl Window {
             let mut expired = owned.expired.iter();
             expired.any(|(member, at)| (from..=to).contains(at) && is_client(member, &name)) || next.is_none()
         };
-        // Who was thrown out gets a partition with its next poll, unless somebody else is there.
+        // A member that left after a poll timeout gets the partition back with its next poll, unless another member takes it.
         let out = before.filter(|before| owned.overdue.contains(&(*before, from)) && next.is_none_or(|next| next == *before));
         match (died.filter(expired), silent, next) {
             (None, None, _) if out.is_some() => Waits::Poll(out.map(name).unwrap_or_default()),
@@ -400,7 +401,7 @@ impl Window {
     }
 }
 
-/// Whether two partitions of a member changed hands at the same times.
+/// Whether two partitions of a member have the same ownership history.
 fn fares_alike(one: &[Stretch], other: &[Stretch]) -> bool {
     one.len() == other.len() && one.iter().zip(other).all(|(one, other)| (one.from, one.to, &one.bar) == (other.from, other.to, &other.bar))
 }

@@ -1,4 +1,4 @@
-//! The inside of a share group: who holds which record and for how long, how often it was delivered, and why.
+//! The detail view of a share group: which member has acquired which record and for how long, how often the record was delivered, and why.
 
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::record::share::RecordState;
@@ -13,24 +13,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
-/// How many partitions are shown.
+/// The maximum number of partitions shown.
 const PARTITIONS: usize = 8;
-/// How many members of a partition have a row.
+/// The maximum number of member rows per partition.
 const MEMBERS: usize = 6;
-/// How many of the latest facts are looked through for what happened to records.
+/// How many of the latest facts are searched for changes to records.
 const LATEST: u64 = 50_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareInside {
     pub group: Rc<str>,
     pub partitions: Vec<Partition>,
-    /// Partitions that are not shown.
+    /// The number of partitions that are not shown.
     pub others: usize,
     /// `share.delivery.count.limit`.
     pub deliveries: i32,
     /// `share.record.lock.duration.ms`.
     pub lock: Micros,
-    /// Where the group's dead letters go.
+    /// The group's dead-letter topic.
     pub dead_letters: Option<Rc<str>>,
     /// The record that is shown in detail.
     pub story: Option<Story>,
@@ -43,14 +43,14 @@ pub struct Partition {
     pub cells: Vec<Cell>,
     pub older: bool,
     pub members: Vec<Member>,
-    /// Members that hold nothing here and have no row.
+    /// The number of members that have no row, normally because they hold no records of this partition.
     pub idle: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
     pub at: OffsetAndEpoch,
-    /// None if the group hasn't come to it, or began behind it.
+    /// `None` if the group has not reached the record, or started after it.
     pub state: Option<RecordState>,
     /// How often it was delivered.
     pub deliveries: i32,
@@ -58,40 +58,40 @@ pub struct Cell {
     pub is_dead_letter: bool,
 }
 
-/// A member, with what it holds of a partition.
+/// A member, with the records of one partition that it has acquired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// Whether its application answers for each record; otherwise the next `poll()` accepts what it got.
+    /// Whether its application acknowledges each record explicitly; otherwise the next `poll()` accepts the records.
     pub explicit: bool,
     pub holds: Vec<Held>,
 }
 
-/// Neighbouring records with one lock.
+/// Consecutive acquired records whose locks expire together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held {
     pub first: i64,
     pub last: i64,
-    /// How long the lock still holds.
+    /// The time until the lock expires.
     pub left: Micros,
 }
 
-/// What happened to one record, delivery by delivery.
+/// The delivery history of one record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Story {
     pub partition: TopicPartition,
     pub offset: i64,
     pub state: Option<RecordState>,
     pub deliveries: Vec<Delivery>,
-    /// Who holds it and must answer for it.
+    /// The member that has acquired the record and must acknowledge it.
     pub holder: Option<Holder>,
     pub now: Micros,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
-    /// None for a member that is gone.
+    /// `None` if the member no longer exists.
     pub member: Option<Rc<str>>,
     pub number: i32,
     pub at: Micros,
@@ -101,13 +101,13 @@ pub struct Delivery {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
     pub name: Rc<str>,
-    /// Whether its application answers for each record; otherwise the next `poll()` accepts it.
+    /// Whether its application acknowledges each record explicitly; otherwise the next `poll()` accepts the record.
     pub explicit: bool,
-    /// How long its lock still holds.
+    /// The time until the lock expires.
     pub left: Micros,
 }
 
-/// Something that happened to records of a group.
+/// A state change of a range of records in a share group.
 struct Change<'a> {
     at: Micros,
     partition: &'a TopicPartition,
@@ -116,7 +116,7 @@ struct Change<'a> {
     change: ShareChange,
 }
 
-/// What happened to the records of a group, oldest first.
+/// The state changes of a group's records, oldest first.
 fn changes<'a>(lab: &'a Lab, of: &str) -> Vec<Change<'a>> {
     let facts = lab.facts();
     let change = |(_, entry): (u64, &'a Rc<Entry>)| match &entry.fact {
@@ -128,7 +128,8 @@ fn changes<'a>(lab: &'a Lab, of: &str) -> Vec<Change<'a>> {
     facts.since(facts.end().saturating_sub(LATEST)).filter_map(change).collect()
 }
 
-/// `picked` is a record that is shown in detail, and `room` how many offsets a row has room for.
+/// Builds the detail view of a share group. `picked` is the record to show in detail, and `room` is the number of offsets that fit in a
+/// row.
 pub fn read(lab: &Lab, group: &Rc<str>, picked: Option<(&TopicPartition, i64)>, room: usize) -> Option<ShareInside> {
     let world = lab.world();
     let members: Vec<_> = world.share_consumers().filter(|(_, share)| share.group == *group).collect();
@@ -136,7 +137,7 @@ pub fn read(lab: &Lab, group: &Rc<str>, picked: Option<(&TopicPartition, i64)>, 
     let all: Vec<TopicPartition> = topics.into_iter().flat_map(|topic| world.partitions(topic)).collect();
     let past = changes(lab, group);
     let mut partitions: Vec<Partition> = all.iter().filter_map(|partition| read_partition(world, group, partition, &past, room)).collect();
-    // Those with records come first, and the picked one before all.
+    // If not all partitions fit, prefer the picked one, then those with records.
     let is_picked = |one: &Partition| picked.is_some_and(|(partition, _)| one.partition == *partition);
     partitions.sort_by_cached_key(|one| (!is_picked(one), one.cells.is_empty()));
     partitions.truncate(PARTITIONS);
@@ -156,7 +157,7 @@ pub fn read(lab: &Lab, group: &Rc<str>, picked: Option<(&TopicPartition, i64)>, 
     })
 }
 
-/// The record that needs an explanation most: one that is held, delivered most often.
+/// The record to show by default: prefers acquired records, then the highest delivery count.
 fn most_delivered(partitions: &[Partition]) -> Option<(TopicPartition, i64)> {
     let cells = partitions.iter().flat_map(|one| one.cells.iter().map(move |cell| (&one.partition, cell)));
     let (partition, cell) = cells.max_by_key(|(_, cell)| (cell.state == Some(RecordState::Acquired), cell.deliveries))?;
@@ -173,7 +174,7 @@ fn read_partition(world: &World, group: &Rc<str>, partition: &TopicPartition, pa
         .map(|record| (record.offset, (record.state, record.delivery_count)))
         .collect();
     let start = shared.filter(|shared| shared.is_loaded).map(|shared| shared.start_offset());
-    // The records that are not settled stay in sight, with some before them.
+    // Keep the unfinished records visible, with a few earlier ones.
     let newest = (log.end_offset() - room as i64).max(0);
     let first = newest.min((start.unwrap_or(newest) - room as i64 / 4).max(0)).max(log.start_offset());
     let settled = settled(past, partition);
@@ -219,7 +220,7 @@ fn read_partition(world: &World, group: &Rc<str>, partition: &TopicPartition, pa
     Some(Partition { partition: partition.clone(), leader, older: first > log.start_offset(), cells, idle: all - members.len(), members })
 }
 
-/// What last happened to each record, how often it was delivered, and whether the dead-letter queue has it.
+/// For each offset: its last state change, its delivery count, and whether it is in the dead-letter queue.
 fn settled(past: &[Change], partition: &TopicPartition) -> BTreeMap<i64, (Option<ShareChange>, i32, bool)> {
     let mut all: BTreeMap<i64, (Option<ShareChange>, i32, bool)> = BTreeMap::new();
     for one in past.iter().filter(|one| one.partition == partition) {

@@ -1,4 +1,5 @@
-//! The inside of a partition as transactions and their readers see it: what is decided, who can't read what yet, and who may write.
+//! The transaction view of a partition: which transactions are decided, which records consumers can't read yet, and which producer may
+//! write.
 
 use crate::kafka::clients::producer::TransactionStatus;
 use crate::kafka::errors::Exception;
@@ -11,28 +12,28 @@ use crate::world::World;
 use crate::world::fate::OffsetAndEpoch;
 use std::rc::Rc;
 
-/// Where transaction coordinators write.
+/// The topic in which transaction coordinators store their state.
 const STATE_TOPIC: &str = "__transaction_state";
-/// How many offsets before those in sight are looked at, because a transaction may begin there.
+/// How many offsets before the visible range are scanned, because a transaction may begin there.
 const BEFORE: i64 = 64;
-/// How many transactional ids have a row.
+/// The maximum number of transactional ids that get a row.
 const ROWS: usize = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionInside {
     pub partition: TopicPartition,
     pub leader: i32,
-    /// The records and markers in sight, ascending.
+    /// The visible records and markers, by ascending offset.
     pub cells: Vec<Cell>,
-    /// Whether the log has earlier ones.
+    /// Whether the log has records before the visible range.
     pub older: bool,
     pub last_stable_offset: i64,
     pub high_watermark: i64,
     pub end_offset: i64,
-    /// The transactions in sight, by transactional id.
+    /// The visible transactions, grouped by transactional id.
     pub rows: Vec<Row>,
     pub readers: Vec<Reader>,
-    /// What keeps the last stable offset below the high watermark.
+    /// The transaction that keeps the last stable offset below the high watermark.
     pub holds: Option<Holds>,
     pub writers: Option<Writers>,
 }
@@ -46,7 +47,7 @@ pub struct Cell {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
-    /// A record outside any transaction, or of a committed one.
+    /// A non-transactional record, or a record of a committed transaction.
     Counts,
     Undecided,
     Aborted,
@@ -64,7 +65,7 @@ impl Content {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     pub id: Rc<str>,
-    /// The producers that use it.
+    /// The producers that use this id.
     pub producers: Vec<(NodeId, Rc<str>)>,
     pub transactions: Vec<Transaction>,
 }
@@ -72,7 +73,7 @@ pub struct Row {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub first_offset: i64,
-    /// Its marker, or else its last record so far.
+    /// The offset of its marker, or else of its last record so far.
     pub last_offset: i64,
     pub state: State,
 }
@@ -80,7 +81,7 @@ pub struct Transaction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     Open,
-    /// It is decided, but readers can't see its marker here yet.
+    /// The transaction is decided, but its marker in this partition is not visible to consumers yet.
     Prepared {
         commit: bool,
     },
@@ -99,11 +100,11 @@ impl State {
 pub struct Reader {
     pub node: NodeId,
     pub name: Rc<str>,
-    /// `isolation.level=read_committed`.
+    /// Whether it uses `isolation.level=read_committed`.
     pub committed: bool,
     /// The next offset it reads, once it has a position.
     pub next: Option<i64>,
-    /// Up to the high watermark, what it can't read yet.
+    /// The number of offsets below the high watermark that it can't read yet.
     pub hidden: i64,
 }
 
@@ -112,44 +113,45 @@ pub struct Reader {
 pub struct Holds {
     pub id: Rc<str>,
     pub offsets: i64,
-    /// Records among them that don't belong to it.
+    /// The number of hidden records that don't belong to this transaction.
     pub others: i64,
-    /// From when on the coordinator may abort it; none once it is decided.
+    /// The time from which the coordinator may abort it; `None` once it is decided.
     pub aborted_from: Option<Micros>,
 }
 
-/// Who may write with a transactional id: the instance with the highest epoch.
+/// The producers that have used a transactional id. Only the instance with the highest epoch may write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Writers {
     pub id: Rc<str>,
     pub coordinator: i32,
-    /// The states of its transactions, each from when its coordinator wrote it.
+    /// The state changes that the coordinator wrote, as `(time, state, producer epoch)`.
     pub changes: Vec<(Micros, TransactionState, i16)>,
     pub instances: Vec<Instance>,
     pub now: Micros,
 }
 
-/// One producer after another that used the id.
+/// One of the successive producers that used a transactional id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Instance {
-    /// None once its name belongs to another one.
+    /// `None` if the producer's name now belongs to another instance.
     pub producer: Option<(NodeId, Rc<str>)>,
     /// Its epochs, each with its start.
     pub epochs: Vec<(Micros, i16)>,
     pub until: Micros,
-    /// When another epoch took its place.
+    /// When a newer epoch fenced it.
     pub fenced_at: Option<Micros>,
-    /// What it was told of that.
+    /// The last transaction error that the producer received.
     pub error: Option<&'static str>,
 }
 
-/// `picked` is an offset whose transactional id is shown in detail, and `room` how many offsets a row has room for. None without a leader.
+/// Builds the transaction view of a partition; `None` without a leader. `picked` is an offset whose transactional id is shown in detail,
+/// and `room` is the number of offsets that fit in a row.
 pub fn read(world: &World, partition: &TopicPartition, picked: Option<i64>, room: usize) -> Option<TransactionInside> {
     let leader = world.metadata()?.partition(partition)?.leader;
     let replica = world.brokers.get(&leader).filter(|_| world.is_up(NodeId(leader)))?.replicas.get(partition)?;
     let log = &replica.log;
     let (end_offset, high_watermark, last_stable_offset) = (log.end_offset(), replica.high_watermark, replica.last_stable_offset());
-    // The last stable offset stays in sight as long as there is room behind it.
+    // Show the newest offsets. The last stable offset is visible as long as it is among them.
     let newest = (end_offset - room as i64 + 1).max(0);
     let first = newest.max(log.start_offset());
     let all = transactions(world, log, first.min(last_stable_offset).saturating_sub(BEFORE).max(log.start_offset()), high_watermark);
@@ -225,7 +227,7 @@ fn transactions(world: &World, log: &Log, from: i64, high_watermark: i64) -> Vec
             _ => {}
         }
     }
-    // Some are decided, but their markers are still on the way.
+    // Some transactions are decided, but their markers are still in flight.
     for (_, metadata) in ids(world).iter().filter(|(_, metadata)| metadata.state.is_prepared()) {
         let commit = metadata.state == TransactionState::PrepareCommit;
         for (_, one) in all.iter_mut().filter(|(producer, one)| *producer == metadata.producer.id && one.state == State::Open) {
@@ -341,7 +343,7 @@ fn instances(world: &World, id: &Rc<str>, changes: &[(Micros, TransactionState, 
         one.producer = Some((node, name));
         let transactions = client.transactions();
         let status = transactions.map(|transactions| transactions.status);
-        // Whoever has just asked for the end of a transaction learns the next epoch with the answer.
+        // A producer that is committing or aborting learns its next epoch from the response, so it is not fenced.
         let is_asking = matches!(status, Some(TransactionStatus::Committing | TransactionStatus::Aborting));
         let has_successor = starts.get(at).is_some_and(Option::is_some);
         one.fenced_at = one.epochs.iter().find(|(_, epoch)| *epoch > known && (has_successor || !is_asking)).map(|(at, _)| *at);

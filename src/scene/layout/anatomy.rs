@@ -1,4 +1,4 @@
-//! Where things are within a row of the rack, for each zoom level and fold.
+//! The positions of the parts of a broker row, for each zoom level and layout mode.
 
 use super::{Fold, Rect, Zoom};
 
@@ -6,18 +6,19 @@ use super::{Fold, Rect, Zoom};
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Anatomy {
     pub height: f64,
+    /// The y offset at which network lines attach.
     pub wire: f64,
     /// The left edge of the name.
     pub text_x: f64,
     /// The baseline of the name.
     pub name: f64,
-    /// The centre of the state lamp.
+    /// The centre of the status indicator.
     pub lamp: f64,
     /// The baseline of the state.
     pub state: f64,
     /// The baseline of "leads 0, 3".
     pub leads: f64,
-    /// The clickable area of the broker's face.
+    /// The clickable area around the broker's name and status.
     pub face: Rect,
     /// The power button.
     pub power: Rect,
@@ -102,7 +103,7 @@ const NARROW: Anatomy = Anatomy {
 };
 const NOTHING: Rect = Rect { x: 0.0, y: 0.0, w: 0.0, h: 0.0 };
 const HALF: Anatomy = Anatomy { text_x: 12.0, face: Rect { x: 5.0, y: 19.0, w: 80.0, h: 71.0 }, power: NOTHING, ..MIDDLE };
-/// The role stands beside the broker's name.
+/// In this mode the role is drawn beside the broker's name.
 const STRIP: Anatomy = Anatomy {
     height: 34.0,
     wire: 0.0,
@@ -154,7 +155,7 @@ const GLYPHS: Anatomy = Anatomy {
     digits: 0.0,
     marks: 0.0,
 };
-/// As high as a finger needs.
+/// Rows that are tall enough to be touch targets.
 const PORTRAIT_GLYPHS: Anatomy = Anatomy {
     height: 24.0,
     name: 16.0,
@@ -166,7 +167,7 @@ const PORTRAIT_GLYPHS: Anatomy = Anatomy {
     ..GLYPHS
 };
 
-/// The measures of a row of `rack`.
+/// The geometry of a row of `rack`.
 pub(super) fn anatomy(fold: Fold, zoom: Zoom, rack: Rect) -> Anatomy {
     let mut anatomy = match (zoom, fold) {
         (Zoom::Cells, Fold::Wide) => WIDE,

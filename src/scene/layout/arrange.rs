@@ -3,10 +3,10 @@
 use super::{Card, Column, Counts, Fold, GroupBox, Layout, Rect, TOPIC_GAP, TopicHead, Zoom, column_width};
 use crate::scene::path::{Point, rounded};
 
-/// The height of the card of a program outside: its head, its library, its last ack, and four lines about what it wrote.
+/// The height of an external client's card: its header, its library, its last ack, and four lines about its writes.
 const OUTSIDE: f64 = 142.0;
 
-/// How lanes sit in their columns.
+/// The geometry of the partition lanes within their columns.
 pub(super) struct LaneShape {
     /// From the column's edge to the lane.
     pub(super) inset: f64,
@@ -17,7 +17,7 @@ pub(super) struct LaneShape {
     pub(super) least_slot: f64,
     pub(super) top: f64,
     pub(super) bottom: f64,
-    /// y of the bracket over a topic's columns, if there is one.
+    /// The y coordinate of the bracket over a topic's columns, if there is one.
     pub(super) bracket: Option<f64>,
     /// The baseline of a topic's name, if it is shown.
     pub(super) text: Option<f64>,
@@ -61,7 +61,7 @@ impl Layout {
             .collect();
     }
 
-    /// Programs outside of the simulation stand first.
+    /// Stacks the producer cards to the left of the rack, external clients first.
     pub(super) fn place_producers_beside(&mut self, space: Rect, rack_bottom: f64, limit: f64, counts: &Counts) {
         let (outside, producers) = (counts.outside as f64, counts.producers as f64);
         let n = outside + producers;
@@ -95,7 +95,7 @@ impl Layout {
         self.producer_card = Card::Short;
         self.outside_card = if self.fold == Fold::Narrow { Card::Line } else { Card::Short };
         let count = counts.outside + counts.producers;
-        // With more than three, they share lines.
+        // With more than three cards, several share a line.
         let lines = count.clamp(1, 3);
         let columns = count.div_ceil(lines).max(1);
         let gap = 8.0;

@@ -1,4 +1,4 @@
-//! Two racks: side by side, or one above the other where there is no room for that. Above each stands which run it is.
+//! Layouts for comparing two runs: side by side, or stacked where there is no room for that. Each run's name is shown above it.
 
 use super::arrange::LaneShape;
 use super::{Counts, Fold, GroupBox, LEVELS, Layout, Rect, Zoom, anatomy, column_width, row_gap, rows, zoom_of};
@@ -6,12 +6,12 @@ use crate::scene::path::{Point, rounded};
 
 /// The height of the run's name.
 const NAME: f64 = 30.0;
-/// A client's line, and from one to the next.
+/// The height of a client's line. `LINE_PITCH` is the distance from one line to the next.
 const LINE: f64 = 28.0;
 const PITCH: f64 = 32.0;
-/// Clients beyond so many lines share them.
+/// With more clients than this, several share a line.
 const LINES: usize = 4;
-/// The partitions' headers, with some room over them.
+/// The height of the partition headers, including the margin above them.
 const HEADERS: f64 = 34.0;
 
 pub(super) fn half(width: f64, height: f64, counts: &Counts) -> Layout {
@@ -28,7 +28,7 @@ pub(super) fn half(width: f64, height: f64, counts: &Counts) -> Layout {
     let face = |level: Zoom| if level <= Zoom::Bars { 86.0 } else { 60.0 };
     let mut scale = (width / WIDTH).min(1.25);
     let room = |scale: f64, level: Zoom| width / scale - 2.0 * MARGIN - face(level) - BESIDE_COLUMNS;
-    // What doesn't fit shrinks a little before less of it is drawn.
+    // Shrink the scene a little before switching to a coarser zoom level.
     let finest = zoom_of(column_width(room(scale, Zoom::Cells), counts, MOST));
     let zoom = LEVELS.into_iter().find(|level| *level >= finest && height / needed(*level) >= 0.8 * scale).unwrap_or(Zoom::Pixels);
     scale = scale.min(height / needed(zoom)).max(0.3);
@@ -68,7 +68,7 @@ pub(super) fn half(width: f64, height: f64, counts: &Counts) -> Layout {
     layout
 }
 
-/// Lines one under another from the first on, several side by side where there are too many.
+/// Stacks `count` lines downwards from `first`, in several columns if there are too many.
 fn stacked(count: usize, first: Rect) -> Vec<Rect> {
     const GAP: f64 = 6.0;
     let columns = count.div_ceil(LINES).max(1);

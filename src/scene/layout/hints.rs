@@ -1,17 +1,17 @@
-//! Where hints for newcomers stand: beside what they point at, and over nothing that can be read or clicked.
+//! Places the hints for new users: beside their target, without covering anything readable or clickable.
 
 use super::{Fold, Layout, Rect, Zoom};
 use crate::scene::path::Point;
 
 const HEIGHT: f64 = 28.0;
-/// The lowest that a hint can be read in.
+/// The minimum height at which a hint is legible.
 const LEAST: f64 = 20.0;
 
-/// A hint's box, and the point it is about.
+/// A hint's box, and the point that its tip points at.
 pub type Bubble = (Rect, Point);
 
 impl Layout {
-    /// At a producer's Send button, so wide.
+    /// Places a hint of the given width at a producer's Send button.
     pub fn send_hint(&self, width: f64) -> Option<Bubble> {
         if self.fold == Fold::Wide {
             let card = self.producers.first()?;
@@ -25,7 +25,7 @@ impl Layout {
         (height >= LEAST).then(|| (Rect::new(tip.x - width / 2.0, top, width, height), tip))
     }
 
-    /// At the power button of a row's broker.
+    /// Places a hint of the given width at the power button of a row's broker.
     pub fn power_hint(&self, row: usize, width: f64) -> Option<Bubble> {
         let at = *self.rows.get(row).filter(|_| self.zoom == Zoom::Cells)?;
         let button = self.anatomy.power;

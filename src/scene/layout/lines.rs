@@ -86,7 +86,7 @@ impl Layout {
         }
     }
 
-    /// From a controller to a broker's stop on the control rail.
+    /// The line from a controller to a broker's point on the control rail.
     pub fn control_line(&self, controller: usize, row: usize) -> Path {
         let to = self.bus_stop(row);
         self.bus_to(controller, to.y)
@@ -141,7 +141,7 @@ impl Layout {
         Point::new(self.bus, self.rows.get(row).map_or(0.0, |r| r.y + inset))
     }
 
-    /// The rail for requests between two brokers, from the upper row to the lower.
+    /// The line for requests between two brokers, from the upper row to the lower.
     pub fn mesh_line(&self, row: usize, other: usize) -> Path {
         let (upper, lower) = (row.min(other), row.max(other));
         let far = usize::from(lower - upper > 1) as f64;

@@ -11,7 +11,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** A shop's checkout: it writes so many orders a second until its input ends, and reads their payments, which billing.py writes. */
+/** A sample shop's checkout service: produces orders at a given rate until stdin closes, and consumes the payments that billing.py writes. */
 class Checkout {
     public static void main(String[] arguments) throws Exception {
         Map<String, Object> settings = Map.of(

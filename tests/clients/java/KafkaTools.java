@@ -16,21 +16,21 @@ import org.apache.kafka.tools.*;
 import org.apache.kafka.tools.consumer.ConsoleConsumer;
 import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
 
-/** Kafka's own tools and test programs, with the Java client. They run in one process, because each would load the same classes anew. */
+/** Tests the cluster with Kafka's own tools and the Java client. The tools share one JVM, so that their classes are loaded only once. */
 class KafkaTools {
     static String bootstrap;
-    /** What tools print. */
+    /** The captured standard output of the current tool. */
     static final ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    /** The status with which the present tool ended first: some catch what ends them, and end once more. */
+    /** The first exit status of the current tool. Some tools catch the exception that replaces the exit, and exit a second time. */
     static Integer status;
-    /** What the present tool does when its process ends. */
+    /** The shutdown hooks that the current tool has registered. */
     static final List<Runnable> atExit = new ArrayList<>();
 
     interface Main {
         void run(String[] arguments) throws Exception;
     }
 
-    /** What a tool throws here instead of ending the process. */
+    /** Thrown when a tool tries to exit the process. */
     static class Ended extends Error { }
 
     /** Runs a tool and returns what it printed. The arguments are separated by spaces. */
@@ -40,7 +40,7 @@ class KafkaTools {
         try {
             tool.run(arguments.split(" "));
         } catch (Ended ended) {
-            // The status tells.
+            // The exit status is checked below.
         }
         atExit.forEach(Runnable::run);
         atExit.clear();
@@ -58,7 +58,7 @@ class KafkaTools {
         }
     }
 
-    /** Waits for what a broker learns from the controller a little later. */
+    /** Polls the condition for up to 30 s, because metadata changes reach the brokers asynchronously. */
     static void eventually(Callable<Boolean> condition) throws Exception {
         for (long end = System.nanoTime() + 30_000_000_000L; !condition.call(); Thread.sleep(20)) {
             expect(System.nanoTime() < end, "not true after 30 s");
@@ -85,7 +85,7 @@ class KafkaTools {
         eventually(() -> printed.toString().lines().filter(line -> line.contains("producer_send_success")).count() == 1000);
     }
 
-    /** Fails unless a topic holds what VerifiableProducer writes, each value once. */
+    /** Fails unless the topic contains each value that VerifiableProducer wrote exactly once. */
     static void check(String topic) throws Exception {
         String read = ask(ConsoleConsumer::main, "--from-beginning --max-messages 1000 --isolation-level read_committed --topic " + topic);
         int[] values = read.lines().mapToInt(Integer::parseInt).sorted().toArray();
@@ -146,7 +146,7 @@ class KafkaTools {
         return "TransactionalMessageCopier with random aborts";
     }
 
-    /** One member reads half of a topic, the next goes on. */
+    /** One group member consumes half of a topic, and a second member consumes the rest. */
     static String readAs(String protocol) throws Exception {
         String topic = newTopic();
         String group = newName();

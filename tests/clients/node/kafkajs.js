@@ -1,4 +1,4 @@
-// KafkaJS. gzip is the compression that it has by itself.
+// Tests the cluster with KafkaJS, whose only built-in compression codec is gzip.
 import kafkajs from "kafkajs";
 import { bootstrap, check, eventually, hourAgo, newName, records, run } from "./steps.js";
 
@@ -24,7 +24,7 @@ async function write(topic, { compression, ...options } = {}) {
   await producer.disconnect();
 }
 
-/** A member of a group that has joined, and passes on what it reads. */
+/** Starts a consumer, waits until it has joined the group, and appends each message that it consumes to `read`. */
 async function join(groupId, topic, read) {
   const consumer = kafka.consumer({ groupId, heartbeatInterval: 500, maxWaitTimeInMs: 100 });
   await consumer.connect();
@@ -101,7 +101,7 @@ async function transactions() {
   return "aborted one copy, committed the other with its offsets";
 }
 
-/** Two members read a topic, and a third goes on where they stopped. */
+/** Two members consume a topic, and a third resumes from their committed offsets. */
 async function classic_group() {
   const [topic, group, read] = [await newTopic(), newName("kafkajs"), []];
   const members = [await join(group, topic, read), await join(group, topic, read)];
@@ -113,7 +113,7 @@ async function classic_group() {
   const last = await join(group, topic, read);
   await readAll(read);
   await last.disconnect();
-  return "two members, then one that went on";
+  return "two members, then a third that resumed";
 }
 
 async function groups() {
@@ -142,7 +142,7 @@ async function offsets() {
   await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: "6" }] });
   const { low, high } = first(await admin.fetchTopicOffsets(topic));
   if (low !== "6" || high !== "10") throw new Error(`found offsets ${low} to ${high}`);
-  return "found by time, deleted up to one";
+  return "found by timestamp, deleted records";
 }
 
 await run("kafkajs", { topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets });

@@ -1,4 +1,4 @@
-// @platformatic/kafka.
+// Tests the cluster with @platformatic/kafka.
 import * as kafka from "@platformatic/kafka";
 import { bootstrap, check, eventually, hourAgo, newName, records, run } from "./steps.js";
 
@@ -24,13 +24,13 @@ async function write(topic, options) {
   await producer.close();
 }
 
-/** A member of a group that has joined, and passes on what it reads. */
+/** Starts a consumer in the group, and appends each message that it consumes to `read`. */
 async function join(groupId, topic, read, options) {
   const common = { ...cluster, deserializers: kafka.stringDeserializers, maxWaitTime: 100, autocommit: false };
   const consumer = new kafka.Consumer({ ...common, groupId, ...options });
   const stream = await consumer.consume({ topics: [topic], mode: "committed", fallbackMode: "earliest" });
   stream.on("data", (message) => read.push(message));
-  // A member that is closed during a rebalance reports seconds later that it could not join again.
+  // Ignore errors after closing: a member that is closed during a rebalance reports a failed rejoin seconds later.
   consumer.on("error", (error) => {
     if (!consumer.closed) throw error;
   });
@@ -44,10 +44,10 @@ async function leave(consumer) {
 }
 
 /**
- * Waits until everything was read, and returns the last message of each partition.
+ * Waits until all records have been read, and returns the last message of each partition.
  *
- * Kafka promises a group each record at least once, and a record that is read again has the same offset. Other clients drop what a fetch
- * brings of partitions that a rebalance has taken from the member meanwhile. This one passes it on, so two members read the same records.
+ * Duplicates are removed by offset, because a group gets each record at least once. Other clients drop fetched records of partitions that
+ * a rebalance has revoked in the meantime. This client delivers them, so two members can read the same records.
  */
 async function readAll(read) {
   const distinct = () => [...new Map(read.map((message) => [`${message.partition}:${message.offset}`, message])).values()];
@@ -126,7 +126,7 @@ async function transactions() {
   return "aborted one copy, committed the other with its offsets";
 }
 
-/** Two members read a topic, and a third goes on where they stopped. */
+/** Two members consume a topic, and a third resumes from their committed offsets. */
 async function shareWork(options) {
   const [topic, group, read, rest] = [await newTopic(), newName("platformatic"), [], []];
   const members = [await join(group, topic, read, options), await join(group, topic, read, options)];
@@ -139,13 +139,13 @@ async function shareWork(options) {
   const last = await join(group, topic, rest, options);
   await readAll(rest);
   await leave(last);
-  return "two members, then one that went on";
+  return "two members, then a third that resumed";
 }
 
 const classic_group = () => shareWork({ heartbeatInterval: 500 });
 const consumer_group = () => shareWork({ groupProtocol: "consumer" });
 
-/** Resets a group to the start, and deletes it. */
+/** Resets a group's offset to 0, and deletes the group. */
 async function groups() {
   const [topic, group] = [await newTopic(), newName("platformatic")];
   for (const offset of [7n, 0n]) {
@@ -176,7 +176,7 @@ async function offsets() {
   await admin.deleteRecords({ topics: [{ name: topic, partitions: [{ partition: 0, offset: 6n }] }] });
   const ends = [await find(kafka.ListOffsetTimestamps.EARLIEST), await find(kafka.ListOffsetTimestamps.LATEST)];
   if (String(ends) !== "6,10") throw new Error(`found offsets ${ends}, expected 6 and 10`);
-  return "found by time, deleted up to one";
+  return "found by timestamp, deleted records";
 }
 
 await run("@platformatic/kafka", {

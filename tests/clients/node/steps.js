@@ -1,4 +1,4 @@
-// What the programs for Node's clients share: the records they write, and a printed line for each step.
+// Shared helpers of the Node.js client tests: the test records, and a runner that prints one line per step.
 import { deepStrictEqual } from "node:assert";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -17,7 +17,7 @@ export function check(read) {
   deepStrictEqual(byKey(read), byKey(records), `read ${read.length} records, expected ${records.length}, each once and in order by key`);
 }
 
-/** Waits for what a broker learns from the controller a little later. */
+/** Polls the condition for up to 30 s, because metadata changes reach the brokers asynchronously. */
 export async function eventually(condition) {
   for (const end = Date.now() + 30_000; !(await condition()); await sleep(20)) {
     if (Date.now() > end) throw new Error("not true after 30 s");
@@ -26,7 +26,7 @@ export async function eventually(condition) {
 
 const versionOf = (name) => JSON.parse(readFileSync(new URL(`node_modules/${name}/package.json`, import.meta.url))).version;
 
-/** Runs every step, even if an earlier one fails. A step returns what it saw. */
+/** Runs every step, even if an earlier one fails. Each step returns a short description of its result. */
 export async function run(client, steps) {
   console.log("client", client, versionOf(client));
   let status = 0;

@@ -1,4 +1,4 @@
-"""aiokafka."""
+"""Tests the cluster with aiokafka."""
 
 import asyncio
 from contextlib import asynccontextmanager
@@ -24,7 +24,7 @@ async def admin_client():
 
 
 async def partition_count_is(admin, topic, count):
-    """Waits, because a broker learns from the controller a little later."""
+    """Polls until the topic has `count` partitions, because metadata changes reach the brokers asynchronously."""
     for _ in range(500):
         [found] = await admin.describe_topics([topic])
         if len(found["partitions"]) == count:
@@ -132,7 +132,7 @@ async def transactions():
 
 
 async def classic_group():
-    """Two members read a topic, and a third goes on where they stopped."""
+    """Two members consume a topic, and a third resumes from their committed offsets."""
     topic, group = await new_topic(), new_name("aiokafka")
 
     def member():
@@ -148,7 +148,7 @@ async def classic_group():
     await write(topic)
     async with member() as last:
         check(await read(last))
-    return "two members, then one that went on"
+    return "two members, then a third that resumed"
 
 
 async def groups():
@@ -176,7 +176,7 @@ async def offsets():
         await admin.delete_records({partition: RecordsToDelete(before_offset=6)})
         assert await consumer.beginning_offsets([partition]) == {partition: 6}
         assert await consumer.end_offsets([partition]) == {partition: 10}
-    return "found by time, deleted up to one"
+    return "found by timestamp, deleted records"
 
 
 run(f"aiokafka {aiokafka.__version__}", topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets)

@@ -1,4 +1,4 @@
-"""A shop's billing: it reads the orders that Checkout.java writes, and writes a payment for each."""
+"""A sample shop's billing service: consumes the orders that Checkout.java writes, and produces a payment for each."""
 
 import sys
 

@@ -1,4 +1,4 @@
-"""kafka-python."""
+"""Tests the cluster with kafka-python."""
 
 import kafka
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
@@ -36,7 +36,8 @@ def write(topic, **config):
 
 def member_of(group, topic):
     consumer = KafkaConsumer(topic, group_id=group, **CLUSTER, **FROM_START)
-    # Without the topic's metadata it joins twice. If poll() times out during the second SyncGroup, kafka-python 3.0.13 never takes its assignment.
+    # Fetch the metadata first, or the consumer joins twice. If poll() times out during the second SyncGroup, kafka-python 3.0.13 never
+    # applies its assignment.
     consumer.partitions_for_topic(topic)
     return consumer
 
@@ -117,7 +118,7 @@ def transactions():
 
 
 def classic_group():
-    """A member reads a topic, and the next one goes on where it stopped."""
+    """One member consumes a topic, and a second resumes from its committed offsets."""
     topic, group = new_topic(), new_name("kafka-python")
     for _ in range(2):
         write(topic)
@@ -125,11 +126,11 @@ def classic_group():
         check(read(member))
         member.commit()
         member.close()
-    return "one member, then another that went on"
+    return "one member, then another that resumed"
 
 
 def groups():
-    """Resets a group to the start, and deletes it."""
+    """Resets a group's offsets to the earliest, and deletes the group."""
     topic, group = new_topic(), new_name("kafka-python")
     admin.alter_group_offsets(group, {partition: OffsetAndMetadata(7, "note", -1) for partition in partitions(topic)})
     assert group in [listed["group_id"] for listed in admin.list_groups()]
@@ -156,7 +157,7 @@ def offsets():
     assert find(OffsetTimestamp(HOUR_AGO + 3500)) == 4
     admin.delete_records({partition: 6})
     assert (find(OffsetSpec.EARLIEST), find(OffsetSpec.LATEST)) == (6, 10)
-    return "found by time, deleted up to one"
+    return "found by timestamp, deleted records"
 
 
 run(f"kafka-python {kafka.__version__}", topics, configs, idempotent, compressed, transactions, classic_group, groups, offsets)

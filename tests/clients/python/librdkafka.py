@@ -1,4 +1,4 @@
-"""librdkafka, through confluent-kafka."""
+"""Tests the cluster with librdkafka, through confluent-kafka."""
 
 from importlib.metadata import version
 
@@ -13,7 +13,7 @@ admin = AdminClient(CLUSTER)
 
 
 def wait(futures):
-    """The results of an admin request, or its first error."""
+    """Returns the results of an admin request, or raises its first error."""
     return [future.result() for future in futures.values()]
 
 
@@ -117,11 +117,11 @@ def transactions():
 
 
 def share_work(protocol):
-    """Two members read a topic, and a third goes on where they stopped."""
+    """Two members consume a topic, and a third resumes from their committed offsets."""
     topic, group = new_topic(), new_name("librdkafka")
     config = CLUSTER | FROM_START | {"group.id": group, "group.protocol": protocol}
     if protocol == "consumer":
-        del config["heartbeat.interval.ms"]  # the broker's choice in this protocol
+        del config["heartbeat.interval.ms"]  # the broker sets the interval in this protocol
     members = [Consumer(config), Consumer(config)]
     for member in members:
         member.subscribe([topic])
@@ -138,7 +138,7 @@ def share_work(protocol):
     last.subscribe([topic])
     check(read([last]))
     last.close()
-    return "two members, then one that went on"
+    return "two members, then a third that resumed"
 
 
 def classic_group():
@@ -165,7 +165,7 @@ def share_group():
 
 
 def groups():
-    """Resets a group to the start, and deletes it."""
+    """Resets a group's offsets to 0, and deletes the group."""
     topic, group = new_topic(), new_name("librdkafka")
     consumer = Consumer(CLUSTER | {"group.id": group})
     consumer.commit(offsets=partitions(topic, 7), asynchronous=False)
@@ -196,7 +196,7 @@ def offsets():
     assert find(OffsetSpec.for_timestamp(HOUR_AGO + 3500)) == 4
     wait(admin.delete_records([TopicPartition(topic, 0, 6)]))
     assert (find(OffsetSpec.earliest()), find(OffsetSpec.latest())) == (6, 10)
-    return "found by time, deleted up to one"
+    return "found by timestamp, deleted records"
 
 
 run(

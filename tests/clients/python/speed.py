@@ -1,4 +1,4 @@
-"""How many records a second a cluster takes and gives. Prints a line for each load: its name, and what was measured."""
+"""Measures a cluster's produce and consume throughput in records per second. Prints one line per workload: its name and the result."""
 
 import sys
 import time
@@ -7,7 +7,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 CLUSTER = {"bootstrap.servers": sys.argv[1]}
-# librdkafka would stop fetching for a second whenever 100,000 records wait.
+# By default, librdkafka stops fetching for a second whenever 100,000 records are queued.
 EAGER = {"queued.min.messages": 1_000_000, "queued.max.messages.kbytes": 1_000_000, "fetch.queue.backoff.ms": 0}
 
 
@@ -24,7 +24,7 @@ def new_topic(name, partitions):
 def write(topic, count, size, **config):
     producer = Producer(CLUSTER | {"queue.buffering.max.messages": 0, "queue.buffering.max.kbytes": 2_000_000} | config)
     value = b"x" * size
-    producer.produce(topic, value)  # connects, and learns who leads
+    producer.produce(topic, value)  # warm-up: connects and fetches the metadata
     producer.flush()
     start = time.monotonic()
     for _ in range(count):

@@ -1,4 +1,4 @@
-"""What the programs for Python's clients share: the records they write, and a printed line for each step."""
+"""Shared helpers of the Python client tests: the test records, and a runner that prints one line per step."""
 
 import asyncio
 import inspect
@@ -23,7 +23,7 @@ def check(read, expected=RECORDS):
 
 
 def eventually(condition):
-    """Waits for what a broker learns from the controller a little later."""
+    """Polls the condition for up to 30 s, because metadata changes reach the brokers asynchronously."""
     end = time.monotonic() + 30
     while not condition():
         assert time.monotonic() < end, "not true after 30 s"
@@ -31,7 +31,7 @@ def eventually(condition):
 
 
 def run(client, *steps):
-    """Runs every step, even if an earlier one fails. A step returns what it saw."""
+    """Runs every step, even if an earlier one fails. Each step returns a short description of its result."""
     print("client", client, flush=True)
     failed = False
     for step in steps:

@@ -1,4 +1,4 @@
-// One Kafka client in a process of its own: reads commands as JSON lines, answers one JSON line each.
+// Runs one Kafka client in its own process. Reads one JSON command per line, and writes one JSON line in response to each.
 import com.fasterxml.jackson.databind.*;
 import com.fasterxml.jackson.databind.node.*;
 import java.io.*;
@@ -91,7 +91,7 @@ public class Client {
         catch (Exception e) { return error(e); }
     }
 
-    // ---- consumer: polls by itself; commands are served between polls
+    // ---- consumer: polls continuously, and handles commands between polls
     static void consumer(BufferedReader in, JsonNode first) throws Exception {
         KafkaConsumer<String, String> c = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         if (first.hasNonNull("assign")) {
@@ -183,7 +183,7 @@ public class Client {
                 a.alterPartitionReassignments(Map.of(tp(c.get("partition").asText()), to)).all().get();
                 return "ok";
             }
-            case "ends" -> {  // with a client of its own: an old one asks the leader it remembers first
+            case "ends" -> {  // use a new client: an existing one would first ask its cached leader
                 Map<String, Object> m = new TreeMap<>();
                 try (Admin fresh = Admin.create(config)) {
                     for (JsonNode p : c.get("partitions")) {

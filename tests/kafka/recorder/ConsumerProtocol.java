@@ -13,8 +13,8 @@ import org.apache.kafka.coordinator.group.modern.*;
 import org.apache.kafka.coordinator.group.modern.consumer.*;
 
 /**
- * Asks Kafka's own classes random questions about the consumer protocol, and writes them with the answers into a folder:
- * groups whose members and topics change, and members on the way to a target assignment.
+ * Generates random test vectors for the consumer protocol from Kafka's own classes, and writes them into a folder. They cover
+ * assignments for groups whose members and topics change, and the reconciliation of members toward a target assignment.
  */
 public class ConsumerProtocol {
     static final Random random = new Random(848);
@@ -31,7 +31,7 @@ public class ConsumerProtocol {
         write(new File(arguments[0], "kip848_reconciliation_random.json"), reconciliation);
     }
 
-    /** Writes one question a line. */
+    /** Writes a JSON file with one test vector per line. */
     static void write(File file, Map<String, Object> facts) throws IOException {
         ObjectMapper json = new ObjectMapper();
         StringJoiner fields = new StringJoiner(",\n", "{\n", "\n}\n");
@@ -51,7 +51,7 @@ public class ConsumerProtocol {
 
     static <T> List<T> some(Collection<T> of, double share) { return of.stream().filter(x -> random.nextDouble() < share).toList(); }
 
-    /** Partitions by topic, in the order in which they are written. */
+    /** Returns the partitions by topic, in the order in which they appear in the output. */
     static Map<Uuid, Set<Integer>> ordered(Map<Uuid, ? extends Collection<Integer>> partitions) {
         Map<Uuid, Set<Integer>> all = new LinkedHashMap<>();
         partitions.keySet().stream().sorted(Comparator.comparing(Uuid::toString)).filter(topic -> !partitions.get(topic).isEmpty())
@@ -145,7 +145,7 @@ public class ConsumerProtocol {
         public boolean isEmpty() { return topicIds.isEmpty(); }
     }
 
-    /** Each partition with the epoch in which it was assigned. */
+    /** Maps each partition to the epoch in which it was assigned, which is always 1 here. */
     static Map<Uuid, Map<Integer, Integer>> since(Map<Uuid, Set<Integer>> partitions) {
         Map<Uuid, Map<Integer, Integer>> all = new HashMap<>();
         partitions.forEach((topic, numbers) -> { if (!numbers.isEmpty()) all.put(topic, numbers.stream().collect(Collectors.toMap(n -> n, n -> 1))); });

@@ -1,4 +1,4 @@
-//! `cargo xtask clients --failures`: real clients while brokers die, and while a leader is cut off.
+//! `cargo xtask clients --failures`: tests real clients while brokers are killed, and while a leader is cut off.
 
 use super::languages::{folder, go};
 use super::lines;
@@ -9,12 +9,13 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
 
-/// By default the controller waits nine seconds for a dead broker. With a death every ten seconds, hardly anything would move.
+/// Uses a short broker session timeout. With the default of nine seconds and a kill every ten seconds, clients would make almost no
+/// progress.
 const CLUSTER: &str = "cluster brokers=3 broker.session.timeout.ms=3000 broker.heartbeat.interval.ms=500\n";
 
-/// Ten consumers that come and go, and a broker that dies every ten seconds: each record must arrive exactly once.
+/// Checks that each record arrives exactly once while ten consumers join and leave, and a broker is killed every ten seconds.
 pub(super) fn exactly_once(records: u32) -> Result<(), String> {
-    println!("\nten consumers come and go in a chain of topics, and a broker dies every ten seconds");
+    println!("\nten consumers join and leave along a chain of topics, and a broker is killed every ten seconds");
     let scenario = folder().join("failures.txt");
     fs::write(&scenario, CLUSTER).map_err(|e| format!("{}: {e}", scenario.display()))?;
     let mut server = Server::playground("dev", &[&scenario.display().to_string()])?;
@@ -22,7 +23,7 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
     let mut program = program.args([&server.bootstrap, &records.to_string()]).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
     let said = lines(&mut program);
     let start = Instant::now();
-    // Each broker in turn dies, and starts four seconds later.
+    // Kill each broker in turn, and restart it four seconds later.
     for turn in 0.. {
         let broker = turn / 2 % 3 + 1;
         let (command, at) = if turn % 2 == 0 { ("kill", 10 * (turn / 2 + 1)) } else { ("start", 10 * (turn / 2 + 1) + 4) };
@@ -33,7 +34,7 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
                 Err(RecvTimeoutError::Timeout) => break,
                 Err(RecvTimeoutError::Disconnected) => {
                     let status = program.wait().map_err(|e| e.to_string())?;
-                    return if status.success() { Ok(()) } else { Err(format!("the chain of topics ended with {status}")) };
+                    return if status.success() { Ok(()) } else { Err(format!("the chain program failed with {status}")) };
                 }
             }
         }
@@ -43,9 +44,10 @@ pub(super) fn exactly_once(records: u32) -> Result<(), String> {
     Ok(())
 }
 
-/// With acks=1, a leader that is cut off acknowledges records that nobody will read. The simulation must know exactly these.
+/// With acks=1, a leader that is cut off acknowledges records that are then lost. Checks that the simulation reports exactly the records
+/// that the client lost.
 pub(super) fn lost() -> Result<(), String> {
-    println!("\na leader that is cut off for 15 s acknowledges with acks=1");
+    println!("\na leader that is cut off for 15 s keeps acknowledging writes with acks=1");
     let recording = folder().join("cut-off.txt").display().to_string();
     let mut server = Server::playground("dev", &["--save", &recording])?;
     let mut program = go("cut-off")?.arg(&server.bootstrap).stdout(Stdio::piped()).spawn().map_err(|e| e.to_string())?;
@@ -75,9 +77,9 @@ pub(super) fn lost() -> Result<(), String> {
         .map(|(record, _)| record.to_string())
         .collect();
     if lost.is_empty() || said != lost {
-        return Err(format!("clients lost {} records, and the simulation says {}", lost.len(), said.len()));
+        return Err(format!("clients lost {} records, and the simulation reports {}", lost.len(), said.len()));
     }
-    println!("  the simulation says the same, and why:");
+    println!("  the simulation reports the same records, with this cause:");
     let playground = server.end()?;
     let why = Command::new(playground).args(["lost", &recording]).output().map_err(|e| format!("kafka-playground lost: {e}"))?;
     let why = String::from_utf8_lossy(&why.stdout);

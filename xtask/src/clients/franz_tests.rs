@@ -1,4 +1,4 @@
-//! `cargo xtask clients --franz-tests`: the tests that franz-go's authors run against real clusters.
+//! `cargo xtask clients --franz-tests`: runs franz-go's own integration tests, which are written for real clusters.
 
 use super::languages::Language::{self, Go};
 use super::languages::folder;
@@ -8,10 +8,11 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-/// It waits for a number of topics, and `__consumer_offsets` counts as one. With three real brokers, it fails each fourth time.
+/// A flaky test: it waits for a number of topics, and `__consumer_offsets` counts as one. It fails one run in four even with three real
+/// brokers.
 const UNSURE: &str = "Test848RegexBrokerResolves";
 
-/// Runs the tests, and says which did not pass. What they say of it goes to a file.
+/// Runs the tests and prints those that did not pass. The full output goes to a log file.
 pub(super) fn run(cluster: Cluster) -> Result<(), String> {
     Language::check_needs(&[Go])?;
     let server = Server::start(cluster)?;
@@ -24,7 +25,7 @@ pub(super) fn run(cluster: Cluster) -> Result<(), String> {
     let in_log = |e| format!("{}: {e}", log.display());
     let mut all = fs::create_dir_all(folder()).and_then(|()| File::create(&log)).map_err(in_log)?;
     let (mut passed, mut others, mut failed) = (0, 0, Vec::new());
-    // Only the tests themselves begin a line with their result, not the parts of one.
+    // Only top-level results start at the beginning of a line; the results of subtests are indented.
     for line in lines(&mut tests) {
         writeln!(all, "{line}").map_err(in_log)?;
         match line.strip_prefix("--- ") {
@@ -41,7 +42,7 @@ pub(super) fn run(cluster: Cluster) -> Result<(), String> {
     println!("{passed} of {} tests pass", passed + others);
     let is_excused = failed == [true];
     if is_excused {
-        println!("{UNSURE} fails now and then with real brokers, too");
+        println!("{UNSURE} is flaky with real brokers too");
     }
-    if status.success() || is_excused { Ok(()) } else { Err(format!("franz-go's tests ended with {status}; see {}", log.display())) }
+    if status.success() || is_excused { Ok(()) } else { Err(format!("franz-go's tests failed with {status}; see {}", log.display())) }
 }

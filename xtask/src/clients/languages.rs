@@ -1,4 +1,4 @@
-//! The languages of the clients: what each needs on this machine, and how its packages are installed and its programs run.
+//! The clients' programming languages: their prerequisites, and how to install their packages and run their test programs.
 
 use crate::{build, needs};
 use std::fs;
@@ -16,7 +16,7 @@ pub(super) enum Language {
 
 use Language::{Go, Java, Node, Python};
 
-/// Where everything is installed.
+/// The folder in which all clients are installed.
 pub(super) fn folder() -> PathBuf {
     build::root().join("target/clients")
 }
@@ -31,7 +31,7 @@ impl Language {
         }
     }
 
-    /// The programs of this client's language.
+    /// The folder with this language's test programs.
     pub(super) fn sources(self) -> PathBuf {
         build::root().join("tests/clients").join(self.name())
     }
@@ -40,7 +40,7 @@ impl Language {
         folder().join(self.name())
     }
 
-    /// Fails with a list of everything that is missing on this machine.
+    /// Fails with a list of all prerequisites that are missing on this machine.
     pub(super) fn check_needs(languages: &[Language]) -> Result<(), String> {
         let programs = |language: &Language| match language {
             Java => [("javac", "a JDK of 17 or later"), ("mvn", "maven")].as_slice(),
@@ -49,13 +49,13 @@ impl Language {
             Go => &[("go", "Go 1.26 or later")],
         };
         let missing: Vec<String> = languages.iter().flat_map(|language| needs::missing(programs(language))).collect();
-        if missing.is_empty() { Ok(()) } else { Err(format!("the clients need what is missing here: {}", missing.join(", "))) }
+        if missing.is_empty() { Ok(()) } else { Err(format!("missing prerequisites for the clients: {}", missing.join(", "))) }
     }
 
-    /// Installs the packages and compiles the programs, unless nothing has changed. Who comes second waits.
+    /// Installs the packages and compiles the programs, unless they are up to date. Concurrent callers wait for the first one.
     pub(super) fn install(self) -> Result<(), String> {
         static DONE: [OnceLock<Result<(), String>>; 4] = [const { OnceLock::new() }; 4];
-        // A slow registry gets a second chance.
+        // Retry once, in case the package registry was slow.
         DONE[self as usize].get_or_init(|| self.install_now().or_else(|_| self.install_now())).clone()
     }
 
@@ -72,19 +72,19 @@ impl Language {
                 })
             }
             Python => unless_same(&from.join("requirements.txt"), &to.join("requirements.txt"), || {
-                build::run("making a place for Python's packages", Command::new("python3").args(["-m", "venv"]).arg(&to))?;
+                build::run("creating a Python virtual environment", Command::new("python3").args(["-m", "venv"]).arg(&to))?;
                 let mut pip = Command::new(to.join("bin/pip"));
-                build::run("installing Python's clients", pip.args(["install", "--quiet", "-r"]).arg(from.join("requirements.txt")))
+                build::run("installing the Python clients", pip.args(["install", "--quiet", "-r"]).arg(from.join("requirements.txt")))
             }),
             Node => {
-                // Node.js looks for packages beside its programs, so they are copied to where the packages are.
+                // Node.js looks for packages next to a script, so copy the scripts to the installation folder.
                 for file in fs::read_dir(&from).map_err(|e| format!("{}: {e}", from.display()))?.flatten() {
                     fs::copy(file.path(), to.join(file.file_name())).map_err(|e| format!("{}: {e}", file.path().display()))?;
                 }
                 unless_same(&from.join("package-lock.json"), &to.join("installed.json"), || {
                     let mut npm = Command::new("npm");
                     build::run(
-                        "installing Node's clients",
+                        "installing the Node.js clients",
                         npm.args(["ci", "--no-audit", "--no-fund", "--loglevel=error", "--prefix"]).arg(&to),
                     )
                 })
@@ -93,7 +93,7 @@ impl Language {
         }
     }
 
-    /// Runs one of the language's programs.
+    /// Builds the command that runs one of this language's programs.
     pub(super) fn command(self, program: &str) -> Command {
         let installed = self.installed();
         let mut command;
@@ -120,10 +120,10 @@ impl Language {
 fn build_go(programs: &[&str]) -> Result<(), String> {
     let mut go = Command::new("go");
     go.arg("build").arg("-C").arg(Go.sources()).arg("-o").arg(Go.installed()).args(programs);
-    build::run("compiling Go's clients (the first time takes a minute)", &mut go)
+    build::run("compiling the Go clients (the first time takes a minute)", &mut go)
 }
 
-/// One of the programs that are no client of the table.
+/// Compiles a Go helper program that is not listed in `CLIENTS`, and returns the command that runs it.
 pub(super) fn go(program: &str) -> Result<Command, String> {
     Language::check_needs(&[Go])?;
     fs::create_dir_all(Go.installed()).map_err(|e| e.to_string())?;
@@ -131,7 +131,7 @@ pub(super) fn go(program: &str) -> Result<Command, String> {
     Ok(Go.command(program))
 }
 
-/// Installs anew if a file has changed since the last time.
+/// Runs `install` if `file` differs from `copy`, which is saved after each successful installation.
 fn unless_same(file: &Path, copy: &Path, install: impl FnOnce() -> Result<(), String>) -> Result<(), String> {
     let text = fs::read(file).map_err(|e| format!("{}: {e}", file.display()))?;
     if fs::read(copy).is_ok_and(|installed| installed == text) {

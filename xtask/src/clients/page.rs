@@ -1,4 +1,5 @@
-//! `cargo xtask clients --page`: somebody breaks the cluster on its page, under a shop's checkout in Java and its billing in Python.
+//! `cargo xtask clients --page`: injects faults through the page while a sample shop (a Java checkout and a Python billing service) uses
+//! the cluster.
 
 use super::languages::Language::{self, Java, Python};
 use super::languages::folder;
@@ -11,23 +12,23 @@ use std::process::{Child, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
-/// True once the program has drawn the cluster.
+/// A script that returns true once the page has rendered the cluster.
 const STANDS: &str = "return !!window.playground && hits('b').length === 3";
-/// What stands on a program's cards.
+/// A script that defines `cards(name)`, which returns the text on a client application's cards.
 const CARDS: &str =
     "const cards = (name) => hits('outside').map((card) => card.textContent).filter((text) => text.includes(name)).join(' ');";
-/// What the bar over the scene says, if there is one.
+/// A JavaScript expression for the text of the banner above the scene, or an empty string if there is none.
 const BAR: &str = "((one('note') ?? one('alert'))?.textContent ?? '')";
-/// So many orders a second: they are paid, which makes as many records again.
+/// Orders per second, for the failover test and for the benchmark. Each order also produces a payment record.
 const FEW: u32 = 30;
 const MANY: u32 = 500;
 const CLUSTER: &str = "cluster brokers=3\ntopic orders partitions=3\ntopic payments partitions=3\n";
-/// Acks take a while then, so that both programs wait for some whenever a broker dies.
+/// Slows down replication, so that both applications have unacknowledged records whenever a broker is killed.
 const SLOW: &str = "slow 1 2 latency=100ms\nslow 1 3 latency=100ms\nslow 2 3 latency=100ms\n";
 /// How long the page is measured.
 const MEASURED: Duration = Duration::from_secs(10);
 
-/// Both programs of the shop. They end with this value.
+/// The shop's two processes. They are killed on drop.
 struct Shop {
     checkout: Child,
     billing: Child,
@@ -42,11 +43,11 @@ impl Shop {
         Ok(Shop { checkout, billing })
     }
 
-    /// Takes no further orders, and waits until all are paid. Returns what the checkout says then.
+    /// Stops new orders and waits until all orders are paid. Returns the checkout's summary line.
     fn close(mut self) -> Result<String, String> {
         let said = lines(&mut self.checkout);
         drop(self.checkout.stdin.take());
-        said.recv_timeout(super::SILENCE).map_err(|_| "some orders are never paid".into())
+        said.recv_timeout(super::SILENCE).map_err(|_| "some orders were never paid".into())
     }
 }
 
@@ -79,7 +80,7 @@ fn open(cluster: &str) -> Result<(Server, String, Browser), String> {
     Ok((server, page, browser))
 }
 
-/// Kills a broker by a click, and reads on the page what that does to the shop.
+/// Kills a broker with a click, and checks that the page shows the effect on the shop.
 fn a_broker_dies() -> Result<(), String> {
     let (server, page, browser) = open(&format!("{CLUSTER}{SLOW}"))?;
     let shop = Shop::open(&server, FEW)?;
@@ -91,37 +92,40 @@ fn a_broker_dies() -> Result<(), String> {
         "the shop works",
         "/apache-kafka-java.*last ack/.test(cards('checkout')) && /confluent-kafka-python.*last ack/.test(cards('billing'))",
     )?;
-    wait_for("somebody reads both topics", "/orders-0.*payments-0/.test(hits('outside').map((card) => card.textContent).sort().join())")?;
+    wait_for("both topics have a consumer", "/orders-0.*payments-0/.test(hits('outside').map((card) => card.textContent).sort().join())")?;
     let leader = browser.js("return playground.state().topics.orders[0].leader")?;
     browser.click(&format!("hit('power/{leader}')"))?;
     wait_for(
-        "the sentence joins cause and effect",
+        "the caption states the cause and the effect",
         &format!("/^broker-{leader} is down, and (checkout|billing) gets no ack/.test(caption().textContent)"),
     )?;
     wait_for(
-        "the cards name what the logs of both say",
+        "the cards show the errors that both clients log",
         "/no ack for.*NETWORK_EXCEPTION/.test(cards('checkout')) && /_TRANSPORT/.test(cards('billing'))",
     )?;
     browser.click("one('button', 'Why?', caption())")?;
-    wait_for("and why", &format!("/kill {leader}.*(NETWORK_EXCEPTION|_TRANSPORT)/s.test(one('list', 'Why?')?.textContent)"))?;
+    wait_for(
+        "the Why? list shows the cause",
+        &format!("/kill {leader}.*(NETWORK_EXCEPTION|_TRANSPORT)/s.test(one('list', 'Why?')?.textContent)"),
+    )?;
 
-    // Somebody else looks on, and reloads the page.
+    // A second user opens the page, and reloads it.
     let first = browser.new_tab()?;
     browser.go(&page)?;
     let is_dead =
         format!("hits('b').length === 3 && !playground.state().brokers[{leader}].running && /no ack for|last ack/.test(cards('checkout'))");
-    wait_for("another window shows the same", &is_dead)?;
+    wait_for("a second tab shows the same state", &is_dead)?;
     browser.reload()?;
-    wait_for("also after a reload", &is_dead)?;
+    wait_for("the state is the same after a reload", &is_dead)?;
     browser.go_to_tab(&first)?;
 
-    // R shows again what happened. The shop goes on meanwhile.
+    // The R key replays recent events. The shop keeps running meanwhile.
     browser.press(&["r"])?;
-    wait_for("the past", &format!("{BAR}.includes('ago')"))?;
+    wait_for("the page replays the past", &format!("{BAR}.includes('ago')"))?;
     browser.click("one('button', 'Back to live')")?;
-    wait_for("and back to live", &format!("{BAR} === ''"))?;
+    wait_for("the page is live again", &format!("{BAR} === ''"))?;
     wait_for(
-        "the next leader answers both",
+        "the new leader acknowledges both clients",
         &format!(
             "playground.state().topics.orders[0].leader !== {leader} && /last ack/.test(cards('checkout')) && /last ack/.test(cards('billing'))"
         ),
@@ -133,7 +137,7 @@ fn a_broker_dies() -> Result<(), String> {
     Ok(())
 }
 
-/// Measures the page while a thousand records a second are written and read. The machine may be busy, so what counts is the time of its processor.
+/// Benchmarks the page at a thousand records per second. Measures CPU time, because the machine may be busy.
 fn measure() -> Result<(), String> {
     let (server, _, browser) = open(CLUSTER)?;
     let watch = |time: Duration| -> Result<[f64; 3], String> {
@@ -155,12 +159,13 @@ fn measure() -> Result<(), String> {
         frames / MEASURED.as_secs_f64(),
         latest - idle
     );
-    println!("  {:.1} ms of the processor for each frame, {:.2} ms for each record", busy * 1_000.0 / frames, busy * 1_000.0 / records);
+    println!("  {:.1} ms of CPU time per frame, {:.2} ms per record", busy * 1_000.0 / frames, busy * 1_000.0 / records);
     println!("  {}", shop.close()?);
     Ok(())
 }
 
-/// Counts frames for some milliseconds. Returns also how much the real clock was ahead of the page's meanwhile, at least and at most.
+/// A script that counts frames for `arguments[0]` milliseconds. It also returns the minimum and maximum lag of the page's clock behind real
+/// time.
 const WATCH: &str = "return new Promise((done) => {
     const clock = one('timer');
     const shown = () => clock.textContent.split(':').reduce((sum, part) => sum * 60 + Number(part), 0) * 1000;
@@ -176,9 +181,9 @@ const WATCH: &str = "return new Promise((done) => {
     requestAnimationFrame(count);
 })";
 
-/// What the page has done so far.
+/// The page's cumulative CPU time and record count.
 struct Counted {
-    /// Seconds of the processor.
+    /// CPU time in seconds.
     busy: f64,
     records: f64,
 }
@@ -187,7 +192,7 @@ impl Counted {
     fn read(browser: &Browser) -> Result<Counted, String> {
         let metrics = browser.cdp("Performance.getMetrics", &json!({}))?;
         let task = metrics["metrics"].as_array().into_iter().flatten().find(|metric| metric["name"] == "TaskDuration");
-        let busy = task.and_then(|metric| metric["value"].as_f64()).ok_or("the browser doesn't say how busy it is")?;
+        let busy = task.and_then(|metric| metric["value"].as_f64()).ok_or("the browser reports no TaskDuration metric")?;
         let ends = "return Object.values(playground.state().topics).flat().length && ['orders', 'payments'].flatMap((topic) =>
             playground.state().topics[topic].map(({ leader }, index) => playground.state().brokers[leader].logs[`${topic}-${index}`].endOffset))
             .reduce((sum, end) => sum + end, 0)";

@@ -1,4 +1,4 @@
-//! The clusters that clients are run against: the simulated one, and others to compare it with.
+//! Starts the clusters that clients are tested against: the simulated cluster, and others for comparison.
 
 use super::languages::{folder, go};
 use crate::{build, needs};
@@ -16,17 +16,17 @@ pub(super) enum Cluster {
     Playground,
     /// One real broker.
     Kafka,
-    /// The cluster in memory that franz-go's authors test with.
+    /// kfake, franz-go's in-memory test cluster.
     Kfake,
 }
 
-/// A running cluster. It ends with this value.
+/// A running cluster process. It is killed on drop.
 pub(super) struct Server {
     program: PathBuf,
     process: Child,
     said: Receiver<String>,
     pub(super) bootstrap: String,
-    /// How long it took to start.
+    /// How long the cluster took to start.
     pub(super) ready: Duration,
 }
 
@@ -37,7 +37,7 @@ impl Drop for Server {
     }
 }
 
-/// The lines that a process prints, as they come.
+/// Returns a channel that receives each line of the process's standard output.
 pub(super) fn lines(process: &mut Child) -> Receiver<String> {
     let (send, lines) = channel();
     if let Some(out) = process.stdout.take() {
@@ -55,7 +55,7 @@ impl Server {
         }
     }
 
-    /// Compiles the simulated cluster with a profile, and starts it with more arguments.
+    /// Compiles the simulated cluster with a Cargo profile, and starts it with the extra arguments.
     pub(super) fn playground(profile: &str, arguments: &[&str]) -> Result<Server, String> {
         build::run("compiling the server", Command::new("cargo").args(["build", "--bin", "kafka-playground", "--profile", profile]))?;
         let folder = if profile == "dev" { "debug" } else { profile };
@@ -63,7 +63,7 @@ impl Server {
         Server::that_says_its_address(playground.args(["serve", "--port", "0", "--page", "0"]).args(arguments))
     }
 
-    /// Builds the page and the program that has it inside, and starts that with a scenario. Returns also where the page is.
+    /// Builds the binary with the page embedded, and starts it with a scenario. Also returns the page's URL.
     pub(super) fn with_page(scenario: &Path) -> Result<(Server, String), String> {
         build::site(&build::quick_site(), build::QUICK)?;
         let program = build::program(&build::quick_site(), "dev")?;
@@ -86,16 +86,16 @@ impl Server {
                 return Ok(server);
             }
         }
-        Err(format!("{:?} did not say bootstrap.servers=… within 10 s", command.get_program()))
+        Err(format!("{:?} did not print bootstrap.servers=… within 10 s", command.get_program()))
     }
 
-    /// Gives the simulated cluster a command.
+    /// Sends a command to the simulated cluster.
     pub(super) fn tell(&mut self, command: &str) -> Result<(), String> {
-        let input = self.process.stdin.as_mut().ok_or("the server takes no commands")?;
-        writeln!(input, "{command}").map_err(|e| format!("telling the server {command:?}: {e}"))
+        let input = self.process.stdin.as_mut().ok_or("the server's stdin is not piped")?;
+        writeln!(input, "{command}").map_err(|e| format!("sending {command:?} to the server: {e}"))
     }
 
-    /// Gives the simulated cluster a command, and returns what it answers.
+    /// Sends a command to the simulated cluster, and returns the lines of its answer.
     pub(super) fn ask(&mut self, command: &str) -> Result<Vec<String>, String> {
         let answer = |server: &Server| std::iter::from_fn(|| server.said.recv_timeout(Duration::from_secs(1)).ok()).collect();
         let _: Vec<String> = answer(self);
@@ -103,7 +103,7 @@ impl Server {
         Ok(answer(self))
     }
 
-    /// Ends the simulated cluster as Ctrl-C does, so that it finishes its recording. Returns the program.
+    /// Stops the simulated cluster with SIGINT, so that it finishes its recording. Returns the binary's path.
     pub(super) fn end(mut self) -> Result<PathBuf, String> {
         let id = self.process.id().to_string();
         Command::new("kill").args(["-INT", &id]).status().map_err(|e| format!("kill: {e}"))?;
@@ -111,14 +111,14 @@ impl Server {
         Ok(self.program.clone())
     }
 
-    /// The memory that it occupies, in MB.
+    /// The process's resident memory, in MB.
     pub(super) fn memory(&self) -> Result<u64, String> {
         let ps = Command::new("ps").args(["-o", "rss=", "-p", &self.process.id().to_string()]).output().map_err(|e| format!("ps: {e}"))?;
         let said = String::from_utf8_lossy(&ps.stdout);
-        said.trim().parse::<u64>().map(|kilobytes| kilobytes / 1000).map_err(|e| format!("ps said {said:?}: {e}"))
+        said.trim().parse::<u64>().map(|kilobytes| kilobytes / 1000).map_err(|e| format!("ps printed {said:?}: {e}"))
     }
 
-    /// One broker that is its own controller, as `bin/kafka-server-start.sh` starts it.
+    /// Starts one real Kafka node as both broker and controller, the way `bin/kafka-server-start.sh` does.
     fn kafka() -> Result<Server, String> {
         let free_port = || TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).map_err(|e| e.to_string());
         let (bootstrap, controller) = (free_port()?.to_string(), free_port()?.to_string());
@@ -147,7 +147,7 @@ impl Server {
         let mut server = Server { program: "java".into(), process, said: channel().1, bootstrap, ready: Duration::ZERO };
         while TcpStream::connect(&server.bootstrap).is_err() {
             if start.elapsed() > Duration::from_secs(60) {
-                return Err(format!("the broker did not listen within 60 s; it says why in {}", data.display()));
+                return Err(format!("the broker did not listen within 60 s; see its log in {}", data.display()));
             }
             thread::sleep(Duration::from_millis(20));
         }

@@ -1,4 +1,4 @@
-//! `cargo xtask clients --speed`: what librdkafka writes and reads a second, with the simulated cluster, kfake and a real broker.
+//! `cargo xtask clients --speed`: measures librdkafka's throughput against the simulated cluster, kfake and a real broker.
 
 use super::languages::Language::{Java, Python};
 use super::server::{Cluster, Server};
@@ -13,13 +13,13 @@ pub(super) fn run() -> Result<(), String> {
         let server = if cluster == Cluster::Playground { Server::playground("release", &[])? } else { Server::start(cluster)? };
         let measured = Python.command("speed.py").arg(&server.bootstrap).output().map_err(|e| format!("speed.py: {e}"))?;
         if !measured.status.success() {
-            return Err(format!("speed.py ended with {}: {}", measured.status, String::from_utf8_lossy(&measured.stderr)));
+            return Err(format!("speed.py failed with {}: {}", measured.status, String::from_utf8_lossy(&measured.stderr)));
         }
-        let memory = format!("memory after these: {} MB", server.memory()?);
-        let ready = format!("ready after start: {} ms", server.ready.as_millis());
+        let memory = format!("memory after these runs: {} MB", server.memory()?);
+        let ready = format!("startup time: {} ms", server.ready.as_millis());
         let said = String::from_utf8_lossy(&measured.stdout);
         for (i, line) in said.lines().chain([memory.as_str(), &ready]).enumerate() {
-            let (what, figure) = line.split_once(": ").ok_or_else(|| format!("speed.py said {line:?}, expected a name and a figure"))?;
+            let (what, figure) = line.split_once(": ").ok_or_else(|| format!("speed.py printed {line:?}, expected a name and a number"))?;
             rows.entry(i).or_insert_with(|| (what.to_string(), Vec::new())).1.push(figure.to_string());
         }
     }

@@ -1,4 +1,4 @@
-//! A Kafka client in its own process (`Client.java`). Requests and answers are JSON, one per line.
+//! A Kafka client in its own process (`Client.java`). Requests and responses are JSON, one per line.
 
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
@@ -8,7 +8,7 @@ pub(crate) struct Client {
     pub(crate) process: Child,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
-    /// The answer to its configuration: `ok` or an error.
+    /// The client's response to its initial configuration: `ok` or an error.
     pub(crate) first: Value,
 }
 
@@ -18,7 +18,7 @@ impl Client {
         let mut process =
             java.arg("Client").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(|e| format!("starting a client: {e}"))?;
         let (Some(stdin), Some(stdout)) = (process.stdin.take(), process.stdout.take()) else {
-            return Err("a client without pipes".to_string());
+            return Err("the client's stdin or stdout is not piped".to_string());
         };
         let mut client = Client { process, stdin, stdout: BufReader::new(stdout), first: Value::Null };
         client.first = client.ask(first);

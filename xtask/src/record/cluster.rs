@@ -1,4 +1,4 @@
-//! A cluster of processes: brokers with a KRaft quorum, or with ZooKeeper, and the clients that talk to it.
+//! A real Kafka cluster of local processes: brokers with a KRaft quorum or with ZooKeeper, and their clients.
 
 use super::client::Client;
 use super::network::Network;
@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 /// Any sixteen bytes in base64 will do.
 const CLUSTER_ID: &str = "cGxheWdyb3VuZC1rYWZrYQ";
 
-/// Settings that help on a small machine and don't affect the answers.
+/// Settings that reduce resource use on a small machine and don't affect the recorded answers.
 const SMALL: &[(&str, &str)] = &[
     ("num.network.threads", "2"),
     ("num.io.threads", "2"),
@@ -26,7 +26,7 @@ const SMALL: &[(&str, &str)] = &[
     ("controlled.shutdown.retry.backoff.ms", "500"),
 ];
 
-/// Configurations as a JSON object. Later values override earlier ones.
+/// Converts configurations to a JSON object. Later values override earlier ones.
 pub(crate) fn object(configs: &Configs) -> Value {
     configs.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect()
 }
@@ -97,7 +97,7 @@ impl<'a> Cluster<'a> {
             addresses.push(format!("{}:9092", cluster.network.host(broker)?));
         }
         cluster.bootstrap = addresses.join(",");
-        // With ZooKeeper, the first broker to register becomes the controller. It should always be the last one of the list.
+        // With ZooKeeper, the first broker to register becomes the controller. Start the last broker first, so that it always wins.
         for broker in names.iter().rev() {
             cluster.launch(broker)?;
             if zk && names.last() == Some(broker) {
@@ -193,11 +193,12 @@ impl<'a> Cluster<'a> {
         if self.zk { Ok(()) } else { self.format(node) }
     }
 
-    /// Java with Kafka's classes, on a host if one is given. Each `kind` of process has its own class archive.
+    /// Builds a `java` command with Kafka's classpath, in the network namespace of `host` if given. Each `kind` of process has its own
+    /// class-data archive.
     pub(crate) fn java(&self, host: Option<&str>, kind: &str, version: &str, memory: &str) -> Command {
         let mut command = match host {
             Some(host) => {
-                let mut command = Command::new("ip"); // it replaces itself with java, so the process is java's
+                let mut command = Command::new("ip"); // `ip` execs java, so the child's PID is the JVM's
                 command.args(["netns", "exec", &format!("kn-{host}"), "java"]);
                 command
             }
@@ -256,7 +257,7 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
-    /// The process of a node or a client.
+    /// Returns the process of the named node or client.
     pub(crate) fn process(&mut self, name: &str) -> Result<&mut Child, String> {
         if let Some(process) = self.nodes.get_mut(name) {
             return Ok(process);
@@ -268,7 +269,7 @@ impl<'a> Cluster<'a> {
         self.nodes.get_mut(node).is_none_or(|process| !matches!(process.try_wait(), Ok(None)))
     }
 
-    /// Runs commands in ZooKeeper's shell and returns what it prints.
+    /// Runs commands in the ZooKeeper shell and returns its output.
     pub(crate) fn zookeeper(&self, commands: &[String]) -> Result<String, String> {
         let address = self.network.address("zk");
         let script = self.folder.join("zookeeper-shell.txt");
@@ -278,7 +279,7 @@ impl<'a> Cluster<'a> {
             let java = self.java(Some("admin"), "zk-shell", VERSION_ZK, "-Xmx64m");
             shell.arg("20").arg(java.get_program()).args(java.get_args()).stdin(script);
             let found = shell.args(["org.apache.zookeeper.ZooKeeperMain", "-server", &format!("{address}:2181")]).output();
-            found.map(|found| String::from_utf8_lossy(&found.stdout).into_owned()).map_err(|e| format!("the shell of ZooKeeper: {e}"))
+            found.map(|found| String::from_utf8_lossy(&found.stdout).into_owned()).map_err(|e| format!("the ZooKeeper shell: {e}"))
         })
     }
 
@@ -286,14 +287,14 @@ impl<'a> Cluster<'a> {
         let start = Instant::now();
         while !condition(self)? {
             if start.elapsed() > Duration::from_secs(seconds) {
-                return Err(format!("the cluster was not ready in {seconds} s; its nodes say why in {}", self.folder.display()));
+                return Err(format!("the cluster was not ready in {seconds} s; see the node logs in {}", self.folder.display()));
             }
             sleep(Duration::from_secs(1));
         }
         Ok(())
     }
 
-    /// Stops the nodes one by one when they are to write class archives. Otherwise they end with the namespaces.
+    /// Stops the nodes one by one if they must write class-data archives. Otherwise they are killed when the namespaces end.
     pub(crate) fn end(&mut self) -> Result<(), String> {
         if !self.paths.archiving {
             return Ok(());

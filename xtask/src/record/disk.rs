@@ -1,4 +1,4 @@
-//! The state of the cluster as it is on disk and in ZooKeeper, not as some broker sees it.
+//! Reads the cluster's state from disk and from ZooKeeper, rather than from a broker's possibly stale view.
 
 use super::cluster::Cluster;
 use serde_json::Value;
@@ -19,10 +19,10 @@ pub(crate) struct Registration {
     pub(crate) removing: Vec<i64>,
 }
 
-/// Partitions by topic and number.
+/// Partition registrations by topic name and partition index.
 pub(crate) type Registrations = BTreeMap<(String, i64), Registration>;
 
-/// A replica's log. Records have offset, leader epoch and `key=value`.
+/// A replica's log. Each record is its offset, its leader epoch and `key=value`.
 pub(crate) struct Replica {
     pub(crate) start: i64,
     pub(crate) end: i64,
@@ -30,7 +30,7 @@ pub(crate) struct Replica {
     pub(crate) records: Vec<(i64, i64, String)>,
 }
 
-/// The number behind `name: ` in a line of Kafka's tools.
+/// Parses the number after `name: ` in a line of output from Kafka's tools.
 pub(crate) fn field(line: &str, name: &str) -> Option<i64> {
     let rest = &line[line.find(&format!("{name}: "))? + name.len() + 2..];
     rest[..rest.find(|c: char| c != '-' && !c.is_ascii_digit()).unwrap_or(rest.len())].parse().ok()
@@ -60,8 +60,8 @@ fn ids(data: &Value) -> Vec<i64> {
     data.as_array().into_iter().flatten().filter_map(Value::as_i64).collect()
 }
 
-/// Replays the metadata log. Every change increments the partition epoch, and one with a leader also the leader epoch
-/// (`PartitionRegistration.merge`).
+/// Replays the metadata log. Every change increments the partition epoch, and a change that sets the leader also increments the leader
+/// epoch (`PartitionRegistration.merge`).
 pub(crate) fn registrations(records: &[Value]) -> Registrations {
     let mut names: BTreeMap<&str, &str> = BTreeMap::new();
     let mut partitions: BTreeMap<(&str, i64), Registration> = BTreeMap::new();
@@ -136,7 +136,7 @@ fn broker_states(records: &[Value]) -> BTreeMap<i64, &'static str> {
 }
 
 impl Cluster<'_> {
-    /// What Kafka's log tool prints for some segments.
+    /// Runs Kafka's `DumpLogSegments` on the segments and returns its output.
     fn dump(&self, options: &[&str], segments: &[PathBuf]) -> Result<String, String> {
         if segments.is_empty() {
             return Ok(String::new());
@@ -183,7 +183,7 @@ impl Cluster<'_> {
             paths.iter().filter(|p| p.len() == 4 && p[3] == "state").filter_map(|p| Some((p[0], p[2].parse().ok()?))).collect();
         let mut ask: Vec<String> = topics.iter().map(|t| format!("get /brokers/topics/{t}")).collect();
         ask.extend(states.iter().map(|(t, i)| format!("get -s /brokers/topics/{t}/partitions/{i}/state")));
-        // Each answer is a JSON object. `get -s` also prints the version of the node below it.
+        // Each result is a JSON object. `get -s` also prints the znode's version on a later line.
         let mut nodes: Vec<(Value, i64)> = Vec::new();
         for line in self.zookeeper(&ask)?.lines() {
             if let Ok(node @ Value::Object(_)) = serde_json::from_str(line) {
@@ -209,7 +209,7 @@ impl Cluster<'_> {
         Ok(found)
     }
 
-    /// A broker's log of a partition, if it has one.
+    /// Reads a broker's log of a partition. Returns `None` if the broker has no such log.
     pub(crate) fn replica(&self, broker: i64, topic: &str, number: i64) -> Result<Option<Replica>, String> {
         let data = self.data(&broker.to_string());
         let folder = data.join(format!("{topic}-{number}"));
@@ -274,7 +274,7 @@ mod tests {
         assert_eq!((&p.replicas, &p.isr, &p.elr, &p.last_known_elr), (&vec![1, 2], &vec![], &vec![], &vec![]));
     }
 
-    /// Why: a name that ends with another name must not be mistaken for it.
+    /// Why: a field whose name ends with another field's name must not be mistaken for that field.
     #[test]
     fn fields_of_the_log_tool_are_read() {
         let line = "baseOffset: 3 lastOffset: 4 count: 2 partitionLeaderEpoch: -1 isTransactional: false position: 120 CreateTime: 5 size: 77 magic: 2";

@@ -1,10 +1,10 @@
-//! Hosts, which are network namespaces on one bridge, and the links between them, which can be cut.
+//! A virtual network: each host is a network namespace on one bridge, and the links between hosts can be cut.
 
 use std::process::Command;
 
 const NET: &str = "10.77.0.";
 
-/// Runs a program and returns what it prints. An error includes its messages.
+/// Runs a program and returns its standard output. On failure, the error includes its stderr.
 pub(crate) fn output(program: &str, arguments: &[&str]) -> Result<String, String> {
     let found = Command::new(program).args(arguments).output().map_err(|e| format!("{program}: {e}"))?;
     if found.status.success() {
@@ -18,7 +18,7 @@ fn ip(arguments: &str) -> Result<String, String> {
     output("ip", &arguments.split(' ').collect::<Vec<_>>())
 }
 
-/// A host's name and address. Its namespace is `kn-NAME`.
+/// The name and IP address of each host. A host's namespace is `kn-NAME`.
 pub(crate) struct Network {
     hosts: Vec<(String, String)>,
 }
@@ -31,7 +31,7 @@ impl Network {
         Ok(Network { hosts: Vec::new() })
     }
 
-    /// The address of a host, which is created if it does not exist.
+    /// Returns a host's IP address. Creates the host if it does not exist.
     pub(crate) fn host(&mut self, name: &str) -> Result<String, String> {
         if let Some((_, address)) = self.hosts.iter().find(|(known, _)| known == name) {
             return Ok(address.clone());
@@ -53,13 +53,13 @@ impl Network {
         self.hosts.iter().find(|(known, _)| known == name).map_or("", |(_, address)| address)
     }
 
-    /// Drops everything that `a` sends to `b`, or no longer does (`undo`).
+    /// Drops all packets from `a` to `b`. With `undo`, removes that rule.
     pub(crate) fn cut(&mut self, a: &str, b: &str, undo: bool) -> Result<(), String> {
         let from = self.host(a)?;
         self.host(b)?;
         let change = if undo { "-D" } else { "-A" };
         let done = ip(&format!("netns exec kn-{b} iptables {change} INPUT -s {from} -j DROP"));
-        if undo { Ok(()) } else { done.map(|_| ()) } // healing a link that was never cut is no error
+        if undo { Ok(()) } else { done.map(|_| ()) } // healing a link that was never cut is not an error
     }
 
     pub(crate) fn heal(&self) -> Result<(), String> {

@@ -12,13 +12,16 @@ use std::process::Child;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// Returns the scenario with new answers. `folder` gets the data and logs of the nodes.
+/// Runs the scenario and returns its text with the recorded answers. The nodes' data and logs go to `folder`.
 pub(crate) fn answer(script: &Script, paths: &Paths, folder: &Path) -> Result<String, String> {
     let mut run = Run { paths, folder, cluster: None };
     let mut answers = Vec::new();
     for step in &script.steps {
         if let Some(when) = step.when {
-            return Err(format!("line {}: found {when}, expected a command: a real cluster keeps its own time", step.line_no));
+            return Err(format!(
+                "line {}: found {when}, expected a command: a real cluster can't run one at an exact instant",
+                step.line_no
+            ));
         }
         let start = Instant::now();
         let answer = run.command(&step.command).map_err(|why| format!("line {}: {}: {why}", step.line_no, step.command))?;
@@ -30,7 +33,7 @@ pub(crate) fn answer(script: &Script, paths: &Paths, folder: &Path) -> Result<St
     Ok(script.print(&answers))
 }
 
-/// Sends a process a signal, named as for `kill`.
+/// Sends a signal to a process. `name` is a signal name as `kill` accepts it, such as `TERM`.
 pub(crate) fn signal(process: &Child, name: &str) -> Result<(), String> {
     super::network::output("kill", &[&format!("-{name}"), &process.id().to_string()]).map(|_| ())
 }
@@ -50,17 +53,17 @@ fn partition(name: &str) -> Result<(String, i64), String> {
     split.ok_or_else(|| format!("found {name:?}, expected a partition such as orders-0"))
 }
 
-/// A string without quotes, anything else as JSON.
+/// Formats a JSON string without quotes, and any other value as JSON.
 fn plain(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_string)
 }
 
-/// The answer for an outcome, which is empty for `ok`.
+/// Converts a client's response to answer lines. `ok` gives an empty answer.
 fn unless_ok(value: &Value) -> Vec<String> {
     if value == "ok" { Vec::new() } else { vec![plain(value)] }
 }
 
-/// The lines of an answer that is a list.
+/// Converts a JSON array to one line per element, and any other value to a single line.
 fn lines(value: &Value) -> Vec<String> {
     value.as_array().map_or_else(|| vec![plain(value)], |list| list.iter().map(plain).collect())
 }
@@ -138,8 +141,8 @@ impl Run<'_> {
                 sleep(Duration::from_micros(duration.unsigned_abs()));
                 Ok(())
             }
-            // What a real disk would keep is unknown, and the other commands exist only in this simulator.
-            _ => Err("this cannot be recorded".to_string()),
+            // A power loss without `keep` is unpredictable on a real disk, and the remaining commands exist only in the simulator.
+            _ => Err("this command cannot be recorded".to_string()),
         };
         done.map(|()| Vec::new())
     }
@@ -160,10 +163,10 @@ fn create_topic(cluster: &mut Cluster<'_>, topic: &str, placement: &Placement, c
             (command["partitions"], command["replication"]) = (json!(partitions), json!(replication_factor));
         }
         Placement::Manual(assignment) => command["assignment"] = json!(assignment),
-        Placement::Existing(_) => return Err("a real cluster can't begin in a state of another one".to_string()),
+        Placement::Existing(_) => return Err("a real cluster can't start from another cluster's state".to_string()),
     }
     let answer = admin(cluster, command);
-    sleep(Duration::from_secs(2)); // until brokers and followers know of the topic
+    sleep(Duration::from_secs(2)); // wait until the topic's metadata reaches all brokers
     answer
 }
 
@@ -195,7 +198,7 @@ fn start_consumer(
     Ok(unless_ok(&cluster.client(name, first)?.first))
 }
 
-/// Returns the outcomes if the producer is to wait for them.
+/// Sends records. With `wait`, returns each record's offset or error.
 fn send(cluster: &mut Cluster<'_>, producer: &str, send: &Send, wait: bool) -> Result<Vec<String>, String> {
     let mut command = json!({"do": "send", "wait": wait, "topic": *send.topic, "count": send.count.unwrap_or(1)});
     (command["partition"], command["key"], command["value"]) =
@@ -266,7 +269,7 @@ fn describe(cluster: &mut Cluster<'_>, what: &Describe) -> Result<Vec<String>, S
         Describe::Topic(topic) => describe_topic(cluster, topic),
         Describe::Log(partition) => describe_log(cluster, partition),
         Describe::Group(group) => Ok(describe_group(&cluster.admin(&json!({"do": "group", "group": **group})))),
-        Describe::Quorum | Describe::Records { .. } => Err("this cannot be recorded".to_string()),
+        Describe::Quorum | Describe::Records { .. } => Err("this command cannot be recorded".to_string()),
     }
 }
 

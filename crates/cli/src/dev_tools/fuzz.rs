@@ -1,4 +1,5 @@
-//! `kafka-playground fuzz`: gives broken links, scenarios, stored worlds, questions and metadata logs to everything that reads them. Nothing may panic or hang.
+//! `kafka-playground fuzz`: feeds corrupted links, scenarios, serialized worlds, questions and metadata logs to their parsers. No input may cause
+//! a panic or a hang.
 
 use kafka_playground::incident::report::Report;
 use kafka_playground::incident::{File, reader, simulate, why};
@@ -14,19 +15,24 @@ use kafka_playground::world::store::pack;
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-/// A run as the page links it.
+/// A sample link to a run, as the page generates it.
 const LINK: &str = include_str!("../../../lab/tests/links/acts-20.txt");
 const QUESTION: [&str; 3] = [
     include_str!("../../../../www/questions/acks/scenario.txt"),
     include_str!("../../../../www/questions/acks/en.txt"),
     include_str!("../../../../www/questions/acks/ko.txt"),
 ];
-/// Snapshots and segments of a real cluster, and a dump of another.
+/// Metadata snapshots and log segments from real clusters, and one text dump of a metadata log.
 const LOGS: [(&str, &[u8]); 5] = [
-    ("00000000000000000000.log", include_bytes!("../../../../tests/kafka/incidents/lost-orders/__cluster_metadata-0/00000000000000000000.log")),
+    (
+        "00000000000000000000.log",
+        include_bytes!("../../../../tests/kafka/incidents/lost-orders/__cluster_metadata-0/00000000000000000000.log"),
+    ),
     (
         "00000000000000000195-0000000001.checkpoint",
-        include_bytes!("../../../../tests/kafka/incidents/week-old-cluster/__cluster_metadata-0/00000000000000000195-0000000001.checkpoint"),
+        include_bytes!(
+            "../../../../tests/kafka/incidents/week-old-cluster/__cluster_metadata-0/00000000000000000195-0000000001.checkpoint"
+        ),
     ),
     (
         "00000000000000000190.log",
@@ -38,9 +44,9 @@ const LOGS: [(&str, &[u8]); 5] = [
     ),
     ("dump.txt", include_bytes!("../../../../tests/kafka/incidents/reassignment-stuck/dump.txt")),
 ];
-/// The lines of a dump to try at once: reading JSON takes long.
+/// How many consecutive lines of the dump are used per excerpt. The limit exists because parsing JSON is slow.
 const DUMPED: usize = 60;
-/// What breaks readers: ends of ranges, quotes, and letters of several bytes.
+/// Tokens that are likely to break a parser: boundary values, quotes and multi-byte characters.
 const PIECES: &[&str] = &[
     "@9",
     "@99999999999999999999",
@@ -67,7 +73,7 @@ const PIECES: &[&str] = &[
     "9223372036854775807",
     " ",
 ];
-/// Running takes a thousand times as long as reading.
+/// Only one in this many scenarios is also run, because running takes a thousand times as long as parsing.
 const RUN_ONE_IN: u64 = 2_000;
 const STEPS: u64 = 2_000;
 
@@ -76,15 +82,15 @@ thread_local! {
     static LOG: RefCell<Vec<File>> = RefCell::default();
 }
 
-/// What was tried.
+/// Statistics of a fuzzing session.
 #[derive(Debug, Default)]
 pub(crate) struct Tried {
-    /// How many inputs could be read all the same.
+    /// How many inputs were accepted despite the corruption.
     pub(crate) read: u64,
     pub(crate) slowest: Duration,
 }
 
-/// Tries this many inputs, the same for the same seed. A panic prints the input that caused it.
+/// Generates and tests `inputs` inputs, deterministically for a given `seed`. On a panic, prints the input that caused it.
 pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
@@ -146,7 +152,7 @@ pub(crate) fn fuzz(inputs: u64, seed: u64) -> Tried {
     tried
 }
 
-/// A stored world with a few mistakes. Its checksum fits, or nothing behind it would be tried.
+/// Returns a `world` command with a few corrupted bytes. The checksum is valid, so that the code after the checksum test is reached.
 fn broken_world(stored: &[u8], rng: &mut Rng) -> String {
     let mut bytes = stored.to_vec();
     for _ in 0..=rng.below(3) {
@@ -156,7 +162,7 @@ fn broken_world(stored: &[u8], rng: &mut Rng) -> String {
     format!("world {}", pack(&bytes))
 }
 
-/// Reads a log and tells everything that the page would.
+/// Parses a metadata log and generates every report that the page would show. Returns false if the log is rejected.
 fn is_told(log: Vec<File>, rng: &mut Rng) -> bool {
     let Ok(past) = reader::read(log) else { return false };
     let report = Report::new(&past);
@@ -170,7 +176,8 @@ fn is_told(log: Vec<File>, rng: &mut Rng) -> bool {
     true
 }
 
-/// The files of a log with a few mistakes. Mostly the checksums fit, or nothing behind them would be tried.
+/// Returns the files of a metadata log with a few corruptions. The checksums are usually valid, so that the code after the checksum test is
+/// reached.
 fn broken_log(rng: &mut Rng) -> Vec<File> {
     let (path, data) = LOGS[rng.below(LOGS.len() as u64) as usize];
     let file = |path: &str, data: Vec<u8>| File { path: path.to_owned(), data };
@@ -202,7 +209,7 @@ fn broken_log(rng: &mut Rng) -> Vec<File> {
     [vec![file(path, data)], others].concat()
 }
 
-/// Gives every batch the checksum of what it now holds.
+/// Recomputes the CRC of every batch from its current contents.
 fn seal(data: &mut [u8]) {
     let mut at = 0;
     while let Some(length) = data.get(at + 8..at + 12).and_then(|length| length.try_into().ok()).map(i32::from_be_bytes) {
@@ -217,7 +224,7 @@ fn seal(data: &mut [u8]) {
     }
 }
 
-/// A text with up to four small mistakes.
+/// Returns `text` with up to four small random mutations.
 fn broken(text: &str, rng: &mut Rng) -> String {
     let mut bytes = text.as_bytes().to_vec();
     for _ in 0..=rng.below(4) {
@@ -239,7 +246,7 @@ fn broken(text: &str, rng: &mut Rng) -> String {
 mod tests {
     use super::*;
 
-    // A link comes from anyone, and a file may be damaged. Ten million inputs were tried once; this tries some of each kind.
+    // Links are untrusted and files may be corrupt. Ten million inputs were tested once; this test runs a sample of each kind.
     #[test]
     fn nothing_that_is_read_can_break_the_program() {
         let tried = fuzz(1_000, 1);

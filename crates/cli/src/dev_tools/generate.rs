@@ -1,13 +1,13 @@
-//! Makes the metadata log of a large cluster whose brokers are restarted in turn, again and again. It serves to measure how fast it is read.
+//! Generates the metadata log of a large cluster under repeated rolling restarts, for benchmarking the log reader.
 
 const BROKERS: i32 = 9;
 const TOPICS: i32 = 100;
 const PARTITIONS: i32 = 100;
-/// The controller's timestamps begin on 2026-01-01, in milliseconds.
+/// The timestamp of the first record: 2026-01-01, in milliseconds since the Unix epoch.
 const START: i64 = 1_767_225_600_000;
-/// A controller writes a NoOpRecord after so long (metadata.max.idle.interval.ms).
+/// An idle controller writes a `NoOpRecord` at this interval (`metadata.max.idle.interval.ms`).
 const IDLE: i64 = 500;
-/// `NoOpRecord`s between two changes of a broker.
+/// The number of `NoOpRecord`s between two broker state changes.
 const QUIET_RECORDS: i64 = 20;
 
 const UNFENCED: u8 = 0xff;
@@ -20,7 +20,7 @@ struct Log {
     time: i64,
 }
 
-/// The bytes of a segment that begins at offset 0 and has at least so many records.
+/// Returns the bytes of a log segment that starts at offset 0 and has at least `records` records.
 pub(crate) fn log(records: u64) -> Vec<u8> {
     let mut log = Log { time: START, ..Log::default() };
     for broker in 1..=BROKERS {
@@ -65,7 +65,8 @@ impl Log {
         self.batch(&[fencing(broker, UNFENCED)]);
     }
 
-    /// The broker leaves the ISR of all its partitions, or comes back and then leads its own.
+    /// Appends the partition changes for a broker that leaves all its ISRs or, if `is_back`, rejoins them and becomes leader where it is
+    /// the preferred replica.
     fn changes(&mut self, broker: i32, is_back: bool) {
         for topic in 0..TOPICS {
             let (mut batch, mut elections) = (Vec::new(), Vec::new());
@@ -95,7 +96,7 @@ impl Log {
         }
     }
 
-    /// A batch as DefaultRecordBatch lays it out.
+    /// Appends a batch in the format of Kafka's `DefaultRecordBatch`.
     fn batch(&mut self, values: &[Vec<u8>]) {
         let mut body = Vec::new();
         body.extend(0i16.to_be_bytes());
@@ -121,7 +122,7 @@ impl Log {
     }
 }
 
-/// A BrokerRegistrationChangeRecord about fencing.
+/// Encodes a `BrokerRegistrationChangeRecord` that fences or unfences the broker.
 fn fencing(broker: i32, change: u8) -> Vec<u8> {
     record(17, 0, &[&broker.to_be_bytes(), &[0; 8], &[1, 0, 1, change]])
 }

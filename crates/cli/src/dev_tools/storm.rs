@@ -1,4 +1,4 @@
-//! `kafka-playground storm`: many runs with random faults.
+//! `kafka-playground storm`: runs many simulations with random fault injection.
 
 use crate::search::shard;
 use crate::{DIFFERS, GOOD};
@@ -7,16 +7,16 @@ use std::io::{self, Write};
 
 /// Run random commands and faults, and check every invariant after every step
 ///
-/// Afterwards the faults end and the cluster must recover. For a seed that fails, prints the scenario that replays it.
+/// At the end, all faults are healed and the cluster must recover. For a failing seed, prints the scenario that replays it.
 #[derive(clap::Args)]
 pub(crate) struct Storm {
     /// Number of seeds, starting at 0
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// Run only the I-th of N equal shares of them, from 1/N to N/N
+    /// Run only the I-th of N equal shards of the seeds, from 1/N to N/N
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
     shard: (u64, u64),
-    /// Steps with faults for each seed
+    /// Number of steps with fault injection for each seed
     #[arg(long, default_value_t = storm::STEPS)]
     steps: u64,
 }
@@ -39,7 +39,10 @@ impl Storm {
                 }
             }
         }
-        writeln!(out, "{storms} storms held every invariant: {steps_checked} steps checked, {acknowledged} acknowledged records survived")?;
+        writeln!(
+            out,
+            "{storms} runs satisfied every invariant: {steps_checked} steps checked, {acknowledged} acknowledged records survived"
+        )?;
         Ok(code)
     }
 }

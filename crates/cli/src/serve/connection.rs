@@ -1,4 +1,4 @@
-//! A client's connection: reads frames into requests, and writes the answers. Whatever a client sends, only its own connection suffers.
+//! A client connection: decodes request frames and writes responses. Invalid input affects only the connection that sent it.
 
 use super::live::Input;
 use kafka_wire::{ApiKey, Bytes, Error, Request, RequestHeader, Response};
@@ -17,33 +17,34 @@ use tokio::time::timeout;
 // Kafka's defaults of `socket.request.max.bytes` and `connections.max.idle.ms`.
 const LONGEST_FRAME: i32 = 100 << 20;
 const LONGEST_SILENCE: Duration = Duration::from_secs(600);
-/// Enough for most requests. There can be thousands of connections.
+/// Large enough for most requests, but small because there can be thousands of connections.
 const BUFFER: usize = 4 << 10;
-/// How many requests of a connection are read before the first of them is answered.
+/// How many requests per connection can be read before the first one is answered.
 const READ_AHEAD: u32 = 16;
-/// Memory for a longer frame follows as its bytes arrive: some announce much and say nothing.
+/// At most 1 MiB is preallocated for a frame, because its length is untrusted. The buffer grows as more bytes arrive.
 const TRUSTED: usize = 1 << 20;
 
-/// No connection gets the number of an earlier one.
+/// The id of the next connection. Ids are never reused.
 static NEXT: AtomicU64 = AtomicU64::new(1);
 
-/// What the cluster knows of a connection.
+/// The details of a new connection that the simulation thread needs.
 pub(super) struct Opened {
     pub(super) number: u64,
     pub(super) broker: i32,
-    /// What the client calls itself in its first request.
+    /// The client's name, taken from its first request.
     pub(super) client: String,
-    /// The library and its version, if it gives them.
+    /// The client library's name and version, if the client sent them.
     pub(super) library: Option<[String; 2]>,
     /// The address at which the client reached the broker.
     pub(super) host: IpAddr,
-    /// Once the cluster drops this, the connection closes.
+    /// The channel for responses to the client. Dropping it closes the connection.
     pub(super) answers: UnboundedSender<Answer>,
 }
 
-/// A request, or an answer, keeps its place until the client has the answer.
+/// A slot among a connection's in-flight requests. It is held from reading the request until the response has been written.
 pub(super) type Place = OwnedSemaphorePermit;
 
+/// A response that is ready to be encoded and written to the client.
 pub(super) struct Answer {
     pub(super) response: Response,
     pub(super) version: i16,
@@ -51,7 +52,7 @@ pub(super) struct Answer {
     pub(super) place: Place,
 }
 
-/// Tells the cluster when the connection ends, however it does.
+/// A drop guard that notifies the simulation thread when the connection ends for any reason.
 struct Ending {
     number: u64,
     inputs: Sender<Input>,
@@ -59,7 +60,7 @@ struct Ending {
 
 impl Drop for Ending {
     fn drop(&mut self) {
-        // Without a receiver the program is about to end.
+        // Sending fails only when the program is shutting down.
         _ = self.inputs.send(Input::Close(self.number));
     }
 }
@@ -76,16 +77,16 @@ pub(super) async fn serve(socket: TcpStream, broker: i32, inputs: Sender<Input>)
         ended = write(to, answered) => ended,
     };
     if let Err(why) = ended {
-        eprintln!("broker {broker} closes the connection from {client}: {why}");
+        eprintln!("broker {broker} closed the connection from {client}: {why}");
     }
 }
 
-/// Writes answers until the cluster closes the connection, or the client does.
+/// Writes responses until the cluster or the client closes the connection.
 async fn write(mut to: OwnedWriteHalf, mut answered: UnboundedReceiver<Answer>) -> Result<(), String> {
     while let Some(Answer { response, version, correlation_id, place }) = answered.recv().await {
         let frame = response.encode(version, correlation_id);
         let written = timeout(LONGEST_SILENCE, to.write_all(&frame)).await;
-        if written.map_err(|_| "it doesn't read its answers".to_owned())?.is_err() {
+        if written.map_err(|_| "the client does not read its responses".to_owned())?.is_err() {
             break;
         }
         drop(place);
@@ -101,17 +102,17 @@ struct Requests {
 }
 
 impl Requests {
-    /// Passes requests on to the cluster until the client closes the connection, or says something that no client of Kafka's would.
+    /// Forwards requests to the simulation thread until the client closes the connection, times out, or sends an invalid request.
     async fn pass_on(mut self, answers: UnboundedSender<Answer>) -> Result<(), String> {
         let places = Arc::new(Semaphore::new(READ_AHEAD as usize));
         let mut answers = Some(answers);
         loop {
             let Ok(mut place) = places.clone().acquire_owned().await else { return Ok(()) };
             let frame = timeout(LONGEST_SILENCE, self.frame()).await;
-            let Some(mut frame) = frame.map_err(|_| "it has been silent for too long".to_owned())?? else { return Ok(()) };
+            let Some(mut frame) = frame.map_err(|_| "the connection was idle for too long".to_owned())?? else { return Ok(()) };
             let header = RequestHeader::decode(&mut frame).map_err(|error| error.to_string())?;
             let request = decode(&header, frame).map_err(|error| error.to_string())?;
-            // Records take much memory. A client gets no more of them before it has read the answers so far.
+            // Fetch responses are large, so a fetch takes all permits: it waits until all earlier responses have been written.
             if matches!(request, Request::Fetch(_) | Request::ShareFetch(_)) {
                 let Ok(others) = places.clone().acquire_many_owned(READ_AHEAD - 1).await else { return Ok(()) };
                 place.merge(others);
@@ -127,15 +128,15 @@ impl Requests {
     }
 
     fn pass(&self, input: Input) {
-        // Without a receiver the program is about to end.
+        // Sending fails only when the program is shutting down.
         _ = self.ending.inputs.send(input);
     }
 
-    /// The next frame without its length; `None` if the client has closed the connection.
+    /// Reads the next frame and strips its length prefix. Returns `None` if the client has closed the connection.
     async fn frame(&mut self) -> Result<Option<Bytes>, String> {
         let Ok(length) = self.from.read_i32().await else { return Ok(None) };
         if !(0..=LONGEST_FRAME).contains(&length) {
-            return Err(format!("found a frame of {length} bytes, expected a request of Kafka's protocol, without TLS"));
+            return Err(format!("found a frame of {length} bytes, expected a Kafka protocol request without TLS"));
         }
         let length = length as usize;
         let mut frame = Vec::with_capacity(length.min(TRUSTED));
@@ -144,7 +145,8 @@ impl Requests {
     }
 }
 
-/// Reads the request. A client may ask for the versions in one that is too new; it is told so in the oldest one (KIP-511).
+/// Decodes a request. An ApiVersions request of an unsupported version is accepted, so that the client gets the error in version 0
+/// (KIP-511).
 fn decode(header: &RequestHeader, frame: Bytes) -> Result<Request, Error> {
     match Request::decode(header, frame) {
         Err(Error::UnsupportedVersion(_)) if header.api == ApiKey::ApiVersions => Ok(kafka_wire::ApiVersionsRequest::default().into()),
@@ -152,13 +154,13 @@ fn decode(header: &RequestHeader, frame: Bytes) -> Result<Request, Error> {
     }
 }
 
-/// The name that a client gives itself, or that of its library.
+/// Returns the client id, or else the name of the client library, or else "client".
 fn name(header: &RequestHeader, request: &Request) -> String {
     let names = header.client_id.iter().map(ToString::to_string).chain(library(request).map(|[name, _]| name));
     names.into_iter().find(|name| !name.is_empty()).unwrap_or_else(|| "client".to_owned())
 }
 
-/// Clients name their library and its version in their first request (KIP-511); older ones don't.
+/// Returns the client library's name and version from an ApiVersions request (KIP-511). Older clients do not send them.
 fn library(request: &Request) -> Option<[String; 2]> {
     let Request::ApiVersions(request) = request else { return None };
     let library = [&request.client_software_name, &request.client_software_version].map(ToString::to_string);

@@ -1,6 +1,5 @@
-//! The cluster in real time: the only thread that has the world. Clients, the page and the person at the keyboard send it inputs.
+//! The simulation thread: owns the `World` and runs it in real time. Clients, the page and standard input reach it through a channel.
 
-use kafka_playground::world::error::{LineError};
 use super::api;
 use super::connection::{Answer, Opened, Place};
 use super::plan::{self, Context, Plan};
@@ -15,6 +14,7 @@ use kafka_playground::sim::{Micros, SECOND};
 use kafka_playground::text::{Lang, help};
 use kafka_playground::world::apply::{CommandId, Refusal};
 use kafka_playground::world::command::{Command, Library, Outside, When};
+use kafka_playground::world::error::LineError;
 use kafka_playground::world::store::pack;
 use kafka_playground::world::{Reply, World};
 use kafka_wire::{Request, RequestHeader};
@@ -27,17 +27,19 @@ use std::time::{Duration, Instant, SystemTime};
 use std::{iter, mem, thread};
 use tokio::sync::oneshot;
 
-/// Inputs wait at most so long for steps that are due, and steps for so many inputs.
+/// How long the loop runs due simulation steps before it handles inputs again.
 const STRETCH: Duration = Duration::from_millis(20);
+/// How many more queued inputs the loop handles after the first, before it runs simulation steps again.
 const INPUTS: usize = 1_000;
-/// Whoever waits longer than this for the simulation hears of it, once in every [`QUIET`].
+/// A request that waits longer than this for the simulation thread causes a warning.
 const LONGEST_WAIT: Duration = Duration::from_millis(250);
 const QUIET: Duration = Duration::from_secs(10);
-/// A clock that is set back makes the cluster wait no longer than this.
+/// The longest time that the cluster pauses when the system clock is set back.
 const LONGEST_PAUSE: Micros = SECOND;
 
+/// A message to the simulation thread.
 pub(super) enum Input {
-    /// A client is there: its first request follows.
+    /// A client has connected. Its first request follows.
     Open(Opened),
     Request {
         connection: u64,
@@ -47,48 +49,49 @@ pub(super) enum Input {
         since: Instant,
     },
     Close(u64),
-    /// Somebody has typed this.
+    /// A line from standard input.
     Line(String),
-    /// The page gives a command, or a program does.
+    /// A command received over HTTP, from the page or another program.
     Command {
         line: String,
         answer: oneshot::Sender<Result<Vec<String>, String>>,
     },
-    /// Somebody who follows the run asks what he has not read.
+    /// A subscriber of `GET /run` polls for the part of the recording after its bookmark.
     Look {
         bookmark: Option<Bookmark>,
         with_state: bool,
         answer: oneshot::Sender<News>,
     },
-    /// A world has become text.
+    /// A background thread has finished encoding a snapshot of the world as text.
     Stored {
         start: Start,
         world: String,
     },
-    /// The command that tests something with this cluster has ended.
+    /// The user's test command has exited.
     Tested(Option<ExitStatus>),
     End,
 }
 
+/// The reply to a poll from a subscriber of `GET /run`.
 pub(super) struct News {
     pub(super) unread: Unread,
-    /// The instant up to which this tells everything.
+    /// The instant up to which this update is complete.
     pub(super) reached: When,
-    /// The hash of the state at that instant.
+    /// The state hash at `reached`, if the subscriber requested it.
     pub(super) state: Option<u64>,
-    /// Where clients find each broker.
+    /// The address of each broker, in the format of `Ports::by_broker`.
     pub(super) brokers: String,
-    /// What was before that is forgotten.
+    /// The start of the retained recording. Earlier history has been discarded.
     pub(super) begins_at: Micros,
 }
 
-/// Who has given a command and hears the answer.
+/// The origin of a command, which is also where its answer is sent.
 enum Asker {
     Keyboard,
     Web(oneshot::Sender<Result<Vec<String>, String>>),
 }
 
-/// An open connection, and its requests in the order in which they will be answered.
+/// An open connection and its pending requests, in the order in which they will be answered.
 struct Connection {
     opened: Opened,
     waiting: VecDeque<Waiting>,
@@ -103,7 +106,7 @@ struct Waiting {
     answer: plan::Answer,
 }
 
-/// What the summary at the end tells.
+/// Counters for the summary that is printed on exit.
 #[derive(Default)]
 struct Count {
     connections: u64,
@@ -112,18 +115,19 @@ struct Count {
     longest_wait: Duration,
 }
 
+/// The simulated cluster running in real time, with its client connections and its recording.
 pub(super) struct Live {
     pub(super) world: World,
-    /// How far the clock of this machine is ahead of the world's, which began in another year.
+    /// The wall-clock time minus the simulation's time, which may have started in a different year.
     ahead: Micros,
     pub(super) ports: Ports,
     connections: BTreeMap<u64, Connection>,
-    /// Lines that somebody has typed, but whose time has not come, and the `wait` that they wait for.
+    /// Typed lines that have not run yet. They stay queued while the command in `wait` is unfinished.
     lines: VecDeque<String>,
     wait: Option<CommandId>,
-    /// The commands without an answer yet.
+    /// Commands that have not been answered yet.
     commands: Vec<(CommandId, Asker)>,
-    /// Answers for the person at the keyboard.
+    /// Answer lines waiting to be printed to standard output.
     said: Vec<String>,
     pub(super) recording: Recording,
     pub(super) test: Option<Test>,
@@ -133,7 +137,7 @@ pub(super) struct Live {
 }
 
 impl Live {
-    /// Goes on where a scenario ended.
+    /// Continues from the state in which the setup scenario ended.
     pub(super) fn new(world: World, ports: Ports, recording: Recording, inputs: Sender<Input>) -> Live {
         Live {
             ahead: wall_clock() - world.now,
@@ -152,18 +156,18 @@ impl Live {
         }
     }
 
-    /// What somebody should know who uses the cluster by hand.
+    /// Prints usage hints for interactive use.
     pub(super) fn greet(&self, out: &mut impl Write) -> io::Result<()> {
         let kept = self.world.brokers.values().next().map_or(-1, |broker| broker.settings.server.long("log.retention.bytes"));
         let kept = if kept < 0 { "all records".to_owned() } else { format!("the last {} MB of each partition", kept >> 20) };
         if self.world.brokers.len() > 1 {
             writeln!(out, "Clients that start while a broker is down need the other addresses too: {}", self.ports.all())?;
         }
-        writeln!(out, "The cluster keeps {kept} in memory. Type commands such as `kill 2`; Ctrl-C ends it.")?;
+        writeln!(out, "The cluster keeps {kept} in memory. Type commands such as `kill 2`; press Ctrl-C to stop.")?;
         out.flush()
     }
 
-    /// Serves clients until somebody ends it, or the test is over.
+    /// Serves clients until the user stops the server or the test run is finished.
     pub(super) fn run(&mut self, inputs: &Receiver<Input>, out: &mut impl Write) -> io::Result<()> {
         loop {
             let idle = self.advance(out)?;
@@ -188,7 +192,7 @@ impl Live {
                     Input::Command { line, answer } => self.command(&line, Asker::Web(answer)),
                     Input::Look { bookmark, with_state, answer } => {
                         let state = with_state.then(|| self.world.state_hash());
-                        // Who has left meanwhile needs no news.
+                        // The send below fails if the subscriber has disconnected, which is harmless.
                         let (unread, reached) = (self.recording.since(bookmark), self.world.when());
                         let (brokers, begins_at) = (self.ports.by_broker(), self.recording.begins_at);
                         _ = answer.send(News { unread, reached, state, brokers, begins_at });
@@ -204,7 +208,7 @@ impl Live {
         }
     }
 
-    /// Does the steps that are due, but not for long. Returns how much time there is until the next one.
+    /// Runs the steps that are due, for at most `STEP_TIME_BUDGET`. Returns the time until the next step is due.
     fn advance(&mut self, out: &mut impl Write) -> io::Result<Duration> {
         let begun = Instant::now();
         while self.world.next_at().is_some_and(|next| next <= self.now()) && begun.elapsed() < STRETCH {
@@ -213,7 +217,7 @@ impl Live {
         }
         let now = self.now();
         match self.world.next_at().map_or(0, |next| now - next) {
-            late if late > 2 * SECOND => self.warn(&format!("The cluster is {} s behind the clock, and catches up.", late / SECOND)),
+            late if late > 2 * SECOND => self.warn(&format!("The cluster is {} s behind real time and is catching up.", late / SECOND)),
             late if late <= 0 => self.world.idle_to(now),
             _ => {}
         }
@@ -238,10 +242,10 @@ impl Live {
         Ok(Duration::from_micros(self.world.next_at().map_or(SECOND, |next| next - now).max(0) as u64))
     }
 
-    /// Whether there is a test, and nothing that could change its result.
+    /// Whether the test command has exited and its result is final. May fast-forward the simulation to settle the promises.
     fn is_tested(&mut self) -> bool {
         let Some((test, deadline)) = self.test.as_mut().and_then(|test| test.deadline().map(|at| (test, at))) else { return false };
-        // Once all programs are gone, nobody needs the clock: the rest takes no time.
+        // With no clients connected, the simulation need not follow real time, so fast-forward to the deadline.
         while self.connections.is_empty() && !test.is_settled() && self.world.now < deadline {
             match self.world.next_at().filter(|next| *next <= deadline) {
                 Some(_) => _ = self.world.step(),
@@ -253,7 +257,8 @@ impl Live {
         self.world.now >= deadline || (self.connections.is_empty() && test.is_settled())
     }
 
-    /// What the cluster's clock should show. A machine that has slept makes it catch up; one whose clock was set back doesn't make it wait.
+    /// Returns the simulation time that corresponds to the wall clock. The cluster catches up after the machine has slept, and pauses only
+    /// briefly if the clock is set back.
     fn now(&mut self) -> Micros {
         self.ahead = self.ahead.min(wall_clock() - self.world.now + LONGEST_PAUSE);
         wall_clock() - self.ahead
@@ -278,19 +283,19 @@ impl Live {
         if let Some(answer) = answer {
             open.waiting.push_back(Waiting { header, place, requests: requests.clone(), responses: Vec::new(), answer });
         }
-        // Responses come in the order of the requests, so nobody has to tell calls apart by their numbers.
+        // Responses arrive in request order, so the call numbers are not needed to match them.
         for (call, request) in (0..).zip(requests) {
             self.give(Outside::Request { connection, call, request });
         }
     }
 
-    /// Tells the cluster what a client has done.
+    /// Applies a client's connect, request or disconnect to the simulation.
     fn give(&mut self, input: Outside) {
-        // Nothing that comes from outside is refused.
+        // The world never rejects a `Command::Outside`.
         _ = self.apply(&Command::Outside(input));
     }
 
-    /// Passes on what the cluster has just told its clients.
+    /// Sends the simulation's new responses to their clients, and drops the connections that it has closed.
     fn answer(&mut self) {
         let mut mismatched = Vec::new();
         for reply in self.world.take_replies() {
@@ -305,7 +310,10 @@ impl Live {
             let Some(mut first) = open.waiting.pop_front() else { continue };
             if !first.requests.get(first.responses.len()).is_some_and(|request| response.answers(request)) {
                 // The client would read a response of another shape as an empty success.
-                eprintln!("Closing the connection of {}: the response does not fit its {:?} request.", open.opened.client, first.header.api);
+                eprintln!(
+                    "Closing the connection of {}: the response does not fit its {:?} request.",
+                    open.opened.client, first.header.api
+                );
                 self.connections.remove(&connection);
                 mismatched.push(connection);
                 continue;
@@ -317,7 +325,7 @@ impl Live {
             }
             let Waiting { header, place, responses, answer, .. } = first;
             let response = answer(responses, &open.context(&self.world, &self.ports, &header));
-            // Only ApiVersions is answered in a version that isn't supported: in the oldest one (KIP-511).
+            // Only ApiVersions can get here with an unsupported version. It is answered in version 0 (KIP-511).
             let version = if header.api.versions().contains(&header.version) { header.version } else { 0 };
             // The client may have closed the connection meanwhile.
             _ = open.opened.answers.send(Answer { response, version, correlation_id: header.correlation_id, place });
@@ -329,7 +337,8 @@ impl Live {
 
     // ---- commands
 
-    /// Hands out the answers that are there, and does what was typed. Each line takes effect at once, unless the one before says `wait`.
+    /// Delivers the answers of finished commands and runs the queued lines. Each line runs immediately unless an earlier `wait` is
+    /// unfinished.
     fn obey(&mut self, out: &mut impl Write) -> io::Result<()> {
         for (id, asker) in mem::take(&mut self.commands) {
             match self.world.take_answer(id) {
@@ -349,7 +358,7 @@ impl Live {
         out.flush()
     }
 
-    /// Does what a line says.
+    /// Parses and runs one command line. Its answer goes to `asker`.
     fn command(&mut self, line: &str, asker: Asker) {
         if let Some(help) = help(Lang::En, line) {
             return self.tell(asker, Ok(help));
@@ -374,7 +383,7 @@ impl Live {
     fn tell(&mut self, asker: Asker, answer: Result<Vec<String>, String>) {
         match asker {
             Asker::Keyboard => self.said.extend(answer.unwrap_or_else(|error| vec![error])),
-            // Perhaps nobody waits for it any more.
+            // The HTTP client may have disconnected.
             Asker::Web(waiting) => _ = waiting.send(answer),
         }
     }
@@ -390,16 +399,17 @@ impl Live {
         Ok(id)
     }
 
-    /// Stores the world now and then, so that the recording can begin there later.
+    /// Takes a snapshot of the world if one is due, so that the recording can later start from that point.
     fn store(&mut self) {
         if let Some(start) = self.recording.start_for_world(self.world.now) {
             let (world, inputs) = (self.world.store(), self.inputs.clone());
-            // This takes longer, and nobody has to wait for it.
+            // Encoding the snapshot is slower than taking it, so do it on another thread.
             thread::spawn(move || inputs.send(Input::Stored { start, world: pack(&world) }));
         }
     }
 
-    /// Says when requests wait for the simulation. The clock alone wouldn't show that: clients that wait send less.
+    /// Records how long a request waited, and warns if it was too long. Overload does not show as clock lag, because waiting clients send
+    /// less.
     fn note_wait(&mut self, wait: Duration) {
         self.count.longest_wait = self.count.longest_wait.max(wait);
         if wait > LONGEST_WAIT {
@@ -414,16 +424,16 @@ impl Live {
         }
     }
 
-    /// Says what there was to do.
+    /// Prints the summary of connections, requests and records.
     pub(super) fn sum_up(&self, out: &mut impl Write) -> io::Result<()> {
         let Count { connections, requests, records, longest_wait } = &self.count;
         let (lost, wait) = (self.world.ledger.lost().count(), longest_wait.as_millis());
-        writeln!(out, "{connections} connections and {requests} requests, none of which waited for more than {wait} ms.")?;
-        writeln!(out, "{records} records written. {lost} that were acknowledged are lost.")
+        writeln!(out, "{connections} connections and {requests} requests. The longest wait was {wait} ms.")?;
+        writeln!(out, "{records} records written. {lost} acknowledged records lost.")
     }
 }
 
-/// Microseconds since 1970.
+/// The current time in microseconds since the Unix epoch.
 pub(super) fn wall_clock() -> Micros {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as Micros
 }

@@ -10,12 +10,12 @@ pub(crate) mod server;
 mod test;
 mod web;
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::{GOOD, WRONG, run};
 use kafka_playground::lab::is_whole;
 use kafka_playground::lab::player::Player;
 use kafka_playground::sim::{MILLISECOND, Micros};
 use kafka_playground::world::command::Command;
+use kafka_playground::world::error::ScenarioError;
 use live::{Input, Live, wall_clock};
 use ports::{Ports, from_here};
 use recording::Recording;
@@ -27,44 +27,46 @@ use std::thread;
 use test::Test;
 use web::page;
 
-/// How long a message takes between brokers. With less, nothing gets faster.
+/// The default network latency between brokers. A lower value does not make the cluster any faster.
 const LATENCY: Micros = 200;
 
-/// Run a cluster in real time, for your own applications and any client of Kafka
+/// Run a simulated cluster in real time, for your own applications and any Kafka client
 ///
-/// Clients connect to bootstrap.servers=127.0.0.1:9092. There is no login and no encryption. Records are kept in memory: the last 256 MB of
-/// each partition, unless FILE sets log.retention.bytes.
+/// Clients connect to bootstrap.servers=127.0.0.1:9092. There is no authentication and no encryption. Records are kept in memory: the last
+/// 256 MB of each partition, unless FILE sets log.retention.bytes.
 ///
-/// Each line that you type is a command of the scenario language, such as `kill 2`, `cut 2 checkout-service` or `describe topic orders`;
-/// `kafka-playground help` lists them. `curl -d 'kill 2' http://127.0.0.1:8080/command` gives one too, and prints the answer once it is done.
+/// Each line that you type is a scenario command, such as `kill 2`, `cut 2 checkout-service` or `describe topic orders`; `kafka-playground help`
+/// lists them. You can also send a command over HTTP: `curl -d 'kill 2' http://127.0.0.1:8080/command` prints the answer when the command
+/// has finished.
 ///
-/// With a command after `--`, such as `kafka-playground serve faults.txt -- pytest tests/`, the cluster lasts as long as the command, which finds it in
-/// BOOTSTRAP_SERVERS. Then a report says how the run kept its promises (`kafka-playground help promise`). The exit code is 1 if one is broken or the
-/// command failed. Faults come from FILE (`after 10s kill 1`), or from the test: `curl -d 'kill 1' $PLAYGROUND_URL/command`.
+/// With a test command after `--`, such as `kafka-playground serve faults.txt -- pytest tests/`, the cluster runs until that command exits. The
+/// command gets the broker addresses in BOOTSTRAP_SERVERS. A report then shows which promises the run kept (`kafka-playground help promise`). The
+/// exit code is 1 if a promise is broken or the command failed. Inject faults from FILE (`after 10s kill 1`), or from the test: `curl -d
+/// 'kill 1' $PLAYGROUND_URL/command`.
 #[derive(clap::Args)]
 pub(crate) struct Serve {
-    /// A scenario that makes the cluster, or a link; without it there are three brokers
+    /// A scenario file or link that sets up the cluster [default: three brokers]
     file: Option<String>,
-    /// The port of the first broker; the others have the next ones. 0 takes any that are free [default: 9092, or 0 with a command]
+    /// The first broker's port; the other brokers use the following ports. 0 picks any free ports [default: 9092, or 0 with a test command]
     #[arg(long)]
     port: Option<u16>,
-    /// Where to listen. Anybody who reaches an address other than 127.0.0.1 can read and change everything
+    /// The address to listen on. With an address other than 127.0.0.1, anyone who can connect can read and change everything
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
     listen: IpAddr,
-    /// The port of the page, or the next one that is free. 0 takes any
+    /// The web page's port; if it is in use, the next free port is used. 0 picks any free port
     #[arg(long, value_name = "PORT", default_value_t = 8080)]
     page: u16,
-    /// Save the run to a file, which `kafka-playground run` and the page open
+    /// Record the run to a file, which `kafka-playground run` and the page can open
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
-    /// How much of the run the page and FILE have at least; what is older is forgotten. With 1000h the run is kept from its start, as it is with
-    /// a command
+    /// The minimum history kept for the page and for --save; older history is discarded. Use 1000h to keep the whole run. With a test
+    /// command, the whole run is always kept
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = span, conflicts_with = "command")]
     keep: Micros,
-    /// Also write the report as JUnit's XML
+    /// Also write the report as JUnit XML
     #[arg(long, value_name = "FILE", requires = "command")]
     junit: Option<PathBuf>,
-    /// Run this with the cluster, and report
+    /// A test command to run against the cluster, followed by a report
     #[arg(last = true)]
     command: Vec<String>,
 }
@@ -78,7 +80,7 @@ impl Serve {
                 return Ok(WRONG);
             }
         };
-        // A shell allows a program a thousand open connections or fewer.
+        // Raise the limit on open files: a shell's default allows about a thousand connections or fewer.
         #[cfg(unix)]
         let _ = rlimit::increase_nofile_limit(u64::MAX);
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
@@ -89,7 +91,7 @@ impl Serve {
         ports.follow(player.lab.world())?;
         let bootstrap = ports.bootstrap();
         let page = web::serve(runtime.handle(), self.listen, self.page, inputs.clone())?;
-        // A promise is judged over the whole run.
+        // Promises are checked over the whole run, so a test run keeps all history.
         let keep = if is_test { Micros::MAX / 2 } else { self.keep };
         let recording = Recording::new(&player.lab, self.save.as_deref(), keep)?;
         let page = format!("http://{}", from_here(page));
@@ -104,7 +106,10 @@ impl Serve {
             live.greet(out)?;
         }
         if !self.listen.is_loopback() {
-            eprintln!("Listening on {}: anybody who reaches it can read and change everything, because there is no login.", self.listen);
+            eprintln!(
+                "Listening on {}: there is no authentication, so anyone who can connect can read and change everything.",
+                self.listen
+            );
         }
         let end = inputs.clone();
         ctrlc::set_handler(move || _ = end.send(Input::End)).map_err(io::Error::other)?;
@@ -123,7 +128,7 @@ impl Serve {
         Ok(GOOD)
     }
 
-    /// Runs the scenario that makes the cluster. It ends now, so it began earlier.
+    /// Runs the setup scenario. Its start time is moved back so that it ends at the current wall-clock time.
     fn open(&self) -> Result<Player, String> {
         let file = self.file.as_deref().unwrap_or_default();
         let text = if file.is_empty() { Ok(String::new()) } else { run::read(file) };
@@ -143,7 +148,7 @@ fn open_for_clients(scenario: &str) -> Result<Player, ScenarioError> {
     open(wall_clock() - length)
 }
 
-/// Reads a time as the scenario language has it.
+/// Parses a positive duration in the syntax of the scenario language.
 fn span(text: &str) -> Result<Micros, String> {
     match Command::parse(&format!("wait {text}")) {
         Ok(Command::Wait { duration }) if duration > 0 => Ok(duration),
@@ -151,7 +156,8 @@ fn span(text: &str) -> Result<Micros, String> {
     }
 }
 
-/// Gives a new cluster what suits real clients, unless its line says otherwise. Nothing is on a disk, so no log may grow for ever.
+/// Adds defaults suitable for real clients to a `cluster` line, unless the line sets them; returns other lines unchanged. Logs are held in
+/// memory, so their size must be bounded.
 fn for_clients(line: &str, start: Micros) -> String {
     let Ok(Some(Command::Cluster(mut cluster))) = Command::parse_line(line) else { return line.to_owned() };
     let defaults = [
@@ -159,12 +165,12 @@ fn for_clients(line: &str, start: Micros) -> String {
         ("min.insync.replicas", cluster.brokers.min(2)),
         ("group.initial.rebalance.delay.ms", 0),
         ("log.retention.bytes", 256 << 20),
-        // Clients under test often write records of years ago, and Kafka takes minutes to delete these.
+        // Clients under test often write records with timestamps from years ago, and real Kafka takes minutes to delete them.
         ("log.retention.ms", -1),
         ("log.segment.bytes", 32 << 20),
         ("log.retention.check.interval.ms", 1_000),
         ("log.initial.task.delay.ms", 1_000),
-        // Only closed segments are compacted. With Kafka's 100 MB, each group would fill them for days.
+        // Only closed segments are compacted. With Kafka's default of 100 MB, a group would take days to fill one.
         ("offsets.topic.segment.bytes", 1 << 20),
         ("transaction.state.log.segment.bytes", 1 << 20),
     ];

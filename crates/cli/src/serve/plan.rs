@@ -1,4 +1,5 @@
-//! How a stock client is answered: what the cluster is asked for it, and what becomes of the responses.
+//! Describes how to handle a stock client's request: which requests go to the simulation, and how their responses become the client's
+//! response.
 
 use super::ports::Ports;
 use kafka_playground::kafka::broker::Broker;
@@ -11,21 +12,24 @@ use kafka_wire::{self as wire, ByteString};
 use std::net::IpAddr;
 use std::rc::Rc;
 
-/// Makes the answer of the responses, of which there is one for each request.
+/// Builds the client's response from the simulation's responses, one for each of the plan's requests.
 pub(super) type Answer = Box<dyn FnOnce(Vec<Response>, &Context) -> wire::Response>;
 
+/// The simulation requests for one client request, and the callback that builds the client's response.
 pub(super) struct Plan {
     pub(super) requests: Vec<Request>,
-    /// `None` if the client expects no answer.
+    /// `None` if the client expects no response.
     pub(super) answer: Option<Answer>,
 }
 
 impl Plan {
-    /// Answers with what the broker knows. It gets the question all the same, so that a paused or unreachable one doesn't answer.
+    /// Builds the response directly from the cluster's state. A request is still sent, so that a paused or unreachable broker does not
+    /// respond.
     pub(super) fn inquire<A: Into<wire::Response>>(inquiry: Inquiry, answer: impl FnOnce(&Context) -> A + 'static) -> Plan {
         Plan::ask(Request::Inquiry(inquiry), |_, at| answer(at))
     }
 
+    /// Sends one request and builds the client's response from its response.
     pub(super) fn ask<A: Into<wire::Response>>(request: Request, answer: impl FnOnce(Response, &Context) -> A + 'static) -> Plan {
         Plan::ask_each(vec![((), request)], |responses, at| {
             let response = responses.into_iter().next().map(|(_, response)| response);
@@ -33,7 +37,7 @@ impl Plan {
         })
     }
 
-    /// Asks about several things, one after another, and joins the responses.
+    /// Sends several requests in order. `answer` receives each response paired with the key of its request.
     pub(super) fn ask_each<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Request)>,
         answer: impl FnOnce(Vec<(T, Response)>, &Context) -> A + 'static,
@@ -46,7 +50,7 @@ impl Plan {
         Plan { requests, answer: Some(Box::new(answer)) }
     }
 
-    /// Asks the controller to do several things, one after another. What is wrong from the start isn't asked.
+    /// Sends several admin requests in order. An entry that is already an error is not sent; its outcome is that error.
     pub(super) fn administer<T: 'static, A: Into<wire::Response>>(
         requests: Vec<(T, Result<AdminRequest, ErrorCode>)>,
         answer: impl FnOnce(Vec<(T, Outcome)>, &Context) -> A + 'static,
@@ -64,13 +68,13 @@ impl Plan {
         })
     }
 
-    /// Sends a request that has no answer.
+    /// Sends a request for which the client expects no response.
     pub(super) fn tell(request: Request) -> Plan {
         Plan { requests: vec![request], answer: None }
     }
 }
 
-/// How an administrator's request ended, as Kafka's messages say it.
+/// The result of an admin request, as the error code and message of Kafka's responses.
 pub(super) struct Outcome {
     pub(super) error_code: i16,
     pub(super) error_message: Option<ByteString>,
@@ -90,16 +94,16 @@ impl From<Response> for Outcome {
     }
 }
 
-/// Who asks whom, and what an answer can be made of besides the responses.
+/// The context of a request: the client, the receiving broker, and the cluster state that a response may be built from.
 pub(super) struct Context<'a> {
     pub(super) world: &'a World,
     pub(super) ports: &'a Ports,
-    /// The broker that is asked.
+    /// The id of the broker that received the request.
     pub(super) broker: i32,
-    /// The address at which the client reached it. There it will find the others, too.
+    /// The IP address at which the client reached this broker. It is advertised for all brokers.
     pub(super) host: IpAddr,
     pub(super) client_id: &'a str,
-    /// The version of the request. Most answers need not know it: what a version doesn't have is left out.
+    /// The request's API version. Most handlers can ignore it, because encoding omits the fields that a version lacks.
     pub(super) version: i16,
 }
 
@@ -108,17 +112,17 @@ impl Context<'_> {
         self.world.brokers.get(&self.broker)
     }
 
-    /// The metadata as far as the broker has read it.
+    /// The receiving broker's current metadata image, which may lag behind the controller's.
     pub(super) fn image(&self) -> Rc<MetadataImage> {
         self.broker().map(|broker| broker.image.clone()).unwrap_or_default()
     }
 
-    /// Where clients find a broker; nowhere if there is none.
+    /// Returns a broker's advertised host and port, or an empty host and -1 for an unknown broker.
     pub(super) fn endpoint(&self, broker: i32) -> (ByteString, i32) {
         self.ports.of(broker).map_or((ByteString::new(), -1), |port| (self.host.to_string().into(), port.into()))
     }
 
-    /// The topic that a request names or, in newer versions, gives the id of (KIP-516); `None` if the id is unknown.
+    /// Resolves a topic by name or, if `uuid` is not 0, by topic id (KIP-516). Returns `None` if the id is unknown.
     pub(super) fn topic(&self, name: &str, uuid: u128) -> Option<Topic> {
         if uuid == 0 {
             return Some(name.into());
@@ -128,18 +132,18 @@ impl Context<'_> {
     }
 }
 
-/// The topic's id as clients see it.
+/// Converts an internal topic id to the UUID that clients see.
 pub(super) fn uuid(id: TopicId) -> u128 {
-    // Kafka reserves the smallest numbers.
+    // Kafka reserves the smallest UUIDs, so mix the id with a constant.
     if id == TopicId::default() { 0 } else { u128::from_be_bytes(*b"kafka-playground") ^ u128::from(id.0) }
 }
 
-/// A text that may be missing.
+/// Converts a nullable protocol string to the simulation's string type.
 pub(super) fn text(text: &Option<ByteString>) -> Option<Rc<str>> {
     text.as_deref().map(Into::into)
 }
 
-/// Puts partitions of one topic together, as Kafka's messages do.
+/// Groups per-partition values by topic, as Kafka's messages do.
 pub(super) fn by_topic<T>(partitions: impl IntoIterator<Item = (TopicPartition, T)>) -> Vec<(Topic, Vec<T>)> {
     let mut topics: Vec<(Topic, Vec<T>)> = Vec::new();
     for (TopicPartition { topic, .. }, partition) in partitions {

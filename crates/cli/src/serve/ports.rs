@@ -1,4 +1,5 @@
-//! A port for each broker. It is open while somebody listens there: clients of a killed broker are refused, those of a paused one are not.
+//! One TCP port per broker. A port is open while the broker's process exists: a killed broker refuses connections, a paused one accepts
+//! them.
 
 use super::connection;
 use super::live::Input;
@@ -14,7 +15,7 @@ use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 use tokio::time::sleep;
 
-/// How long to wait before a port or a connection is tried again.
+/// The delay before retrying a failed `bind` or `accept`.
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) struct Ports {
@@ -27,17 +28,17 @@ pub(super) struct Ports {
 
 struct Port {
     number: u16,
-    /// Accepts connections as long as the broker does.
+    /// The task that accepts connections. `None` while the broker refuses connections.
     listener: Option<AbortHandle>,
 }
 
 impl Ports {
-    /// The first broker gets the port `first`, the others the next ones that are free. With 0 each gets any that is.
+    /// The first broker gets the port `first`, and the others get the next free ports. If `first` is 0, the OS picks every port.
     pub(super) fn new(host: IpAddr, first: u16, runtime: Handle, inputs: Sender<Input>) -> Ports {
         Ports { host, first, runtime, inputs, ports: BTreeMap::new() }
     }
 
-    /// The number of a broker's port.
+    /// Returns a broker's port number.
     pub(super) fn of(&self, broker: i32) -> Option<u16> {
         self.ports.get(&broker).map(|port| port.number)
     }
@@ -47,7 +48,7 @@ impl Ports {
         self.ports.values().next().map_or(String::new(), |port| from_here(SocketAddr::new(self.host, port.number)).to_string())
     }
 
-    /// The addresses of all brokers, for programs that start while some are down.
+    /// The comma-separated addresses of all brokers, for clients that start while some brokers are down.
     pub(super) fn all(&self) -> String {
         let address = |port: &Port| from_here(SocketAddr::new(self.host, port.number)).to_string();
         self.ports.values().map(address).collect::<Vec<_>>().join(",")
@@ -59,7 +60,7 @@ impl Ports {
         self.ports.iter().map(broker).collect::<Vec<_>>().join(",")
     }
 
-    /// Opens and closes ports as brokers come and go.
+    /// Opens and closes ports to match which brokers are running in `world`.
     pub(super) fn follow(&mut self, world: &World) -> io::Result<()> {
         for id in world.brokers.keys() {
             let is_open = !world.network.refuses(NodeId(*id));
@@ -81,7 +82,7 @@ impl Ports {
         Ok(())
     }
 
-    /// Takes a port for one more broker.
+    /// Binds a port for a new broker.
     fn bind(&self) -> io::Result<TcpListener> {
         let bind = |number| self.runtime.block_on(TcpListener::bind((self.host, number)));
         match self.ports.values().map(|port| port.number).max() {
@@ -91,13 +92,13 @@ impl Ports {
     }
 }
 
-/// Where programs of this machine find what listens at an address.
+/// Returns the address that local programs can connect to: a wildcard IP address is replaced with localhost.
 pub(super) fn from_here(address: SocketAddr) -> SocketAddr {
     let host = if address.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { address.ip() };
     SocketAddr::new(host, address.port())
 }
 
-/// Listens again for a broker that has started again.
+/// Binds a restarted broker's port again, retrying until that succeeds, and accepts connections.
 async fn reopen(address: SocketAddr, broker: i32, inputs: Sender<Input>) {
     loop {
         match TcpListener::bind(address).await {
@@ -112,7 +113,7 @@ async fn accept(listener: TcpListener, broker: i32, inputs: Sender<Input>) {
     loop {
         match listener.accept().await {
             Ok((socket, _)) => _ = tokio::spawn(connection::serve(socket, broker, inputs.clone())),
-            // Perhaps too many connections are open. Those that are don't suffer from it.
+            // The cause may be too many open connections. Existing connections are unaffected, so retry later.
             Err(error) => {
                 eprintln!("broker {broker} can't accept a connection: {error}");
                 sleep(PAUSE).await;

@@ -1,4 +1,4 @@
-//! The last part of the run, as the text of a scenario: `--save` writes it to a file, and the page reads it at its own pace.
+//! Records the recent part of the run as scenario text. `--save` writes it to a file, and the page reads it incrementally.
 
 use super::live::wall_clock;
 use kafka_playground::lab::{Lab, scenario_of, titled};
@@ -11,52 +11,52 @@ use std::mem;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-/// How many worlds are stored in the time that is kept.
+/// How many snapshots of the world are taken per retention period (`--keep`).
 const WORLDS: Micros = 5;
 
 pub(super) struct Recording {
-    /// When it began. That tells it from the recordings of other clusters.
+    /// The wall-clock time at which recording started. It distinguishes this recording from those of other clusters.
     begun: Micros,
-    /// The line of the stored world that the text goes on from; empty as long as the text goes back to the start.
+    /// The `world` line with the snapshot that `text` continues from. Empty while `text` covers the run from its start.
     world: String,
     text: String,
-    /// How many bytes there were before the text.
+    /// How many bytes have been discarded from the front of `text`.
     forgotten: usize,
-    /// When the text begins.
+    /// The simulation time at which `text` begins.
     pub(super) begins_at: Micros,
-    /// How long the past is that must be kept.
+    /// The minimum duration of history to keep.
     keep: Micros,
-    /// Where the recording could begin later, with the lines of the worlds that were stored there.
+    /// Snapshots that the recording can later be truncated to, each with its position and its `world` line.
     worlds: VecDeque<(Start, String)>,
     stored_at: Micros,
     file: Option<(PathBuf, BufWriter<File>)>,
 }
 
-/// Where a world was stored.
+/// The position in the recording at which a snapshot was taken.
 #[derive(Clone, Copy)]
 pub(super) struct Start {
     at: Micros,
-    /// How many bytes there were before.
+    /// The number of bytes recorded before the snapshot, including discarded ones.
     read: usize,
 }
 
-/// How far somebody has read a recording.
+/// A subscriber's read position in a recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Bookmark {
     begun: Micros,
     read: usize,
 }
 
-/// What somebody has not read yet.
+/// The part of a recording that a subscriber has not read yet.
 pub(super) struct Unread {
-    /// Whether it begins with a cluster, and not where the bookmark was.
+    /// Whether `text` is the whole recording, starting with the cluster's state, rather than a continuation from the bookmark.
     pub(super) is_whole: bool,
     pub(super) text: String,
     pub(super) bookmark: Bookmark,
 }
 
 impl Recording {
-    /// Goes on with the run of a lab.
+    /// Starts a recording that continues the run in `lab`.
     pub(super) fn new(lab: &Lab, file: Option<&Path>, keep: Micros) -> io::Result<Recording> {
         let text = scenario_of(lab.commands(), lab.opening());
         let (begun, stored_at) = (wall_clock(), lab.now());
@@ -75,7 +75,7 @@ impl Recording {
         Ok(recording)
     }
 
-    /// Writes all of it to a file, which takes the place of an earlier one as a whole.
+    /// Writes the whole recording to a temporary file and renames that to `path`, which replaces an earlier file atomically.
     fn write(&self, path: &Path) -> io::Result<(PathBuf, BufWriter<File>)> {
         let mut unfinished = path.as_os_str().to_owned();
         unfinished.push(".new");
@@ -97,11 +97,11 @@ impl Recording {
     }
 
     fn cannot_save(&mut self, error: &io::Error) {
-        eprintln!("The run can't be saved any further: {error}");
+        eprintln!("Stopped saving the run because of an error: {error}");
         self.file = None;
     }
 
-    /// The present place in the run, if it is time to store a world there.
+    /// Returns the current position if a snapshot is due, and restarts the snapshot interval.
     pub(super) fn start_for_world(&mut self, now: Micros) -> Option<Start> {
         let is_due = now - self.stored_at >= self.keep / WORLDS;
         is_due.then(|| {
@@ -110,7 +110,7 @@ impl Recording {
         })
     }
 
-    /// Takes a stored world, and forgets what is older than must be kept.
+    /// Adds a snapshot, and discards history older than the retention period.
     pub(super) fn store(&mut self, start: Start, world: &str) {
         self.worlds.push_back((start, format!("world {world}\n")));
         let old = self.worlds.iter().take_while(|(other, _)| other.at <= start.at - self.keep).count();
@@ -125,7 +125,8 @@ impl Recording {
         }
     }
 
-    /// What comes after a bookmark. Without one, and if it lies in another recording or before this one, that is all of it.
+    /// Returns the text after `bookmark`. Returns the whole recording if the bookmark is `None`, belongs to another recording, or points to
+    /// discarded text.
     pub(super) fn since(&self, bookmark: Option<Bookmark>) -> Unread {
         let bookmark = bookmark.filter(|bookmark| bookmark.begun == self.begun);
         let rest = bookmark.and_then(|bookmark| self.text.get(bookmark.read.checked_sub(self.forgotten)?..));
@@ -133,7 +134,7 @@ impl Recording {
         Unread { is_whole: rest.is_none(), text: rest.map_or_else(|| format!("{}{}", self.world, self.text), str::to_owned), bookmark: end }
     }
 
-    /// Ends with the instant that the run has reached, and gives it a title.
+    /// Appends the final instant of the run, adds the title, and flushes the file.
     pub(super) fn end(&mut self, reached: impl fmt::Display, title: &str) -> io::Result<()> {
         self.add(&reached.to_string());
         self.world = titled(title, mem::take(&mut self.world));

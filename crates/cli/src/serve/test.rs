@@ -1,4 +1,4 @@
-//! A test run: a command that uses the cluster, and what is judged once it has ended.
+//! A test run: starts the user's test command against the cluster, and checks the promises after it exits.
 
 use super::live::Input;
 use crate::{DIFFERS, GOOD, report};
@@ -17,11 +17,11 @@ use std::sync::mpsc::Sender;
 use tokio::process;
 use tokio::runtime::Runtime;
 
-/// So long after the command has ended, the cluster has heard that its connections are closed.
+/// The time allowed after the command exits for the cluster to notice that its connections are closed.
 const CLOSES: Micros = 200 * MILLISECOND;
 
 pub(super) struct Test {
-    /// What it runs, as somebody would type it.
+    /// The command line, for display.
     command: String,
     status: Option<ExitStatus>,
     promises: Vec<Promise>,
@@ -31,7 +31,7 @@ pub(super) struct Test {
 }
 
 impl Test {
-    /// Starts the command, which finds the cluster by its environment.
+    /// Starts the command, with the cluster's addresses in `BOOTSTRAP_SERVERS` and `PLAYGROUND_URL`.
     pub(super) fn start(
         runtime: &Runtime,
         command: &[String],
@@ -40,14 +40,14 @@ impl Test {
         page: &str,
         inputs: Sender<Input>,
     ) -> io::Result<Test> {
-        let [program, arguments @ ..] = command else { return Err(io::Error::other("there is no command")) };
+        let [program, arguments @ ..] = command else { return Err(io::Error::other("no test command was given")) };
         let _inside = runtime.enter();
         let mut started = process::Command::new(program);
         started.args(arguments).env("BOOTSTRAP_SERVERS", bootstrap).env("PLAYGROUND_URL", page).kill_on_drop(true);
         let mut child = started.spawn().map_err(|error| io::Error::new(error.kind(), format!("{program}: {error}")))?;
         runtime.spawn(async move {
             let status = child.wait().await;
-            // The cluster may have ended first.
+            // Sending fails if the cluster has already shut down.
             _ = inputs.send(Input::Tested(status.ok()));
         });
         let (promises, account) = (promises(lab.commands()), lab.account_since(&World::new()));
@@ -58,17 +58,17 @@ impl Test {
         self.account.hear_latest(world, facts);
     }
 
-    /// Takes in what somebody promises while the test runs.
+    /// Adds a promise that is declared while the test is running.
     pub(super) fn promise(&mut self, promise: &Promise) {
         self.promises.push(promise.clone());
     }
 
-    /// The command has ended.
+    /// Records that the command has exited.
     pub(super) fn end(&mut self, status: Option<ExitStatus>, now: Micros) {
         (self.status, self.ended_at) = (status, Some(now));
         let patience = self.patience();
         if !self.is_settled() && patience > CLOSES {
-            eprintln!("The command has ended. Some promises need up to {} more.", span(Lang::En, patience));
+            eprintln!("The command has exited. Waiting up to {} to check the remaining promises.", span(Lang::En, patience));
         }
     }
 
@@ -76,12 +76,12 @@ impl Test {
         self.promises.iter().map(Promise::patience).max().unwrap_or(0).max(CLOSES)
     }
 
-    /// When the run ends at the latest; `None` while the command runs.
+    /// The latest time at which the run ends, or `None` while the command is running.
     pub(super) fn deadline(&self) -> Option<Micros> {
         self.ended_at.map(|at| at + self.patience())
     }
 
-    /// Whether more time can't change what is said of any promise.
+    /// Whether every promise's verdict is final, so that running longer cannot change it.
     pub(super) fn is_settled(&self) -> bool {
         self.promises.iter().all(|promise| match promise {
             Promise::ReadWithin(_) => !self.account.has_unread(),
@@ -91,7 +91,7 @@ impl Test {
         })
     }
 
-    /// What its run is called: the command, and how it ended.
+    /// The title of the recording: the command and its exit code.
     pub(super) fn title(&self) -> String {
         let command = self.command.lines().next().unwrap_or_default();
         match self.status.and_then(|status| status.code()) {
@@ -106,7 +106,7 @@ impl Test {
         let wrong = match self.status {
             Some(status) if status.success() => None,
             Some(status) => Some(format!("The command failed: {status}")),
-            None => Some("The command did not end".to_owned()),
+            None => Some("The command did not finish".to_owned()),
         };
         if let Some(wrong) = &wrong {
             writeln!(out, "{wrong}.")?;

@@ -1,4 +1,4 @@
-//! A cluster in a process of its own, as people start it, and a client that speaks Kafka's protocol.
+//! Test helpers: a `kafka-playground serve` child process, and a minimal Kafka protocol client.
 
 use kafka_wire::{Request, RequestHeader, Response};
 use std::fs::{self, File};
@@ -10,17 +10,17 @@ use std::process::{Child, Command, Stdio};
 pub(crate) struct Cluster {
     process: Child,
     pub(crate) bootstrap: String,
-    /// Where its page is.
+    /// The host and port of the HTTP server.
     pub(crate) page: String,
 }
 
 impl Cluster {
-    /// Begins with a scenario. `target/tmp` keeps it and what the program complains of, by this name.
+    /// Starts a server with a scenario. The scenario and the server's stderr are saved in `target/tmp` under `name`.
     pub(crate) fn start(name: &str, scenario: &str) -> Cluster {
         Cluster::with(name, scenario, &["--page", "0"])
     }
 
-    /// The same with arguments of its own.
+    /// Like `start`, but with custom command-line arguments.
     pub(crate) fn with(name: &str, scenario: &str, arguments: &[&str]) -> Cluster {
         let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
         fs::write(&file, scenario).expect("the scenario can be written");
@@ -28,16 +28,16 @@ impl Cluster {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-playground"));
         command.arg("serve").arg(file).args(["--port", "0"]).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
         let mut process = command.spawn().expect("the program starts");
-        let mut lines = BufReader::new(process.stdout.take().expect("its output")).lines();
+        let mut lines = BufReader::new(process.stdout.take().expect("stdout is piped")).lines();
         let mut after = |prefix: &str| lines.next()?.ok()?.strip_prefix(prefix).map(str::to_owned);
         let bootstrap = after("bootstrap.servers=").expect("the address");
         let page = after("page=http://").expect("the page's address");
         Cluster { process, bootstrap, page }
     }
 
-    /// Types a line.
+    /// Writes a command line to the server's standard input.
     pub(crate) fn command(&mut self, line: &str) {
-        writeln!(self.process.stdin.as_mut().expect("its input"), "{line}").expect("it listens");
+        writeln!(self.process.stdin.as_mut().expect("stdin is piped"), "{line}").expect("the server reads stdin");
     }
 }
 
@@ -48,7 +48,7 @@ impl Drop for Cluster {
     }
 }
 
-/// The answer to a request in its newest version; `None` if the connection closes instead.
+/// Sends a request in its newest version and returns the response, or `None` if the connection fails or closes.
 pub(crate) fn ask(address: &str, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let version = *request.api().versions().end();

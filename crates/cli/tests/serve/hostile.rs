@@ -1,4 +1,4 @@
-//! Clients that send nonsense. `FRAMES=1000000 cargo test --release -p kafka-playground-cli nonsense` sends that much.
+//! Tests with clients that send malformed requests. `FRAMES=1000000 cargo test --release -p kafka-playground-cli malformed` sends a million.
 
 use crate::cluster::{Cluster, ask};
 use kafka_playground::sim::rng::Rng;
@@ -7,23 +7,23 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-/// Frames of Kafka's own classes, without their length.
+/// Returns request frames serialized by Kafka's own classes, without the length prefix.
 fn requests() -> Vec<Vec<u8>> {
     let frames = include_str!("../../../wire/tests/kafka/frames.txt").lines().filter(|line| line.contains("Request "));
-    // A cluster does without a broker if somebody says so.
+    // Skip UnregisterBroker, which would legitimately remove a broker from the cluster.
     let frames = frames.filter(|line| !line.starts_with("UnregisterBroker"));
     let hex = frames.map(|line| line.rsplit(' ').next().expect("a frame"));
     hex.map(|hex| (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("hex")).collect()).collect()
 }
 
-/// Whether the cluster answers others.
+/// Whether the cluster still answers a Metadata request from another client and lists all three brokers.
 fn is_well(cluster: &Cluster) -> bool {
     matches!(ask(&cluster.bootstrap, MetadataRequest::default()), Some(Response::Metadata(metadata)) if metadata.brokers.len() == 3)
 }
 
 #[test]
 fn nonsense_disturbs_nobody_else() {
-    // Why: a test that sends a wrong request must not end the cluster of all the others.
+    // Why: one client that sends an invalid request must not crash the cluster for all other clients.
     let cluster = Cluster::start("hostile", "cluster brokers=3\ntopic é1 replicas=1,2,3\n");
     let mut rng = Rng::stream(1, "hostile");
     let frames = requests();
@@ -37,7 +37,7 @@ fn nonsense_disturbs_nobody_else() {
         }
         let mut body = Bytes::from(frame.clone());
         let makes_sense = RequestHeader::decode(&mut body).and_then(|header| Request::decode(&header, body)).is_ok();
-        // Most frames that can't be read would only close the connection.
+        // Skip most undecodable frames, because they only close the connection.
         if !makes_sense && rng.below(50) > 0 {
             continue;
         }
@@ -55,12 +55,12 @@ fn nonsense_disturbs_nobody_else() {
 
 #[test]
 fn a_frame_that_is_too_long_closes_the_connection() {
-    // Why: browsers and clients with TLS end up at this port, and should not wait for an answer that never comes.
+    // Why: browsers and TLS clients connect to this port by mistake, and should not hang while waiting for a response.
     let cluster = Cluster::start("too-long", "cluster brokers=3\n");
     for greeting in [&b"GET / HTTP/1.1\r\n\r\n"[..], b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"] {
         let mut socket = TcpStream::connect(&cluster.bootstrap).expect("a connection");
         socket.set_read_timeout(Some(Duration::from_secs(10))).expect("a timeout");
-        socket.write_all(greeting).expect("it listens");
+        socket.write_all(greeting).expect("the write succeeds");
         let end = socket.read(&mut [0; 1]);
         assert!(matches!(&end, Ok(0)) || end.is_err_and(|error| error.kind() == ErrorKind::ConnectionReset));
     }

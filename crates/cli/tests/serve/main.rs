@@ -1,4 +1,4 @@
-//! `kafka-playground serve`, with clients that speak Kafka's protocol by hand.
+//! Tests `kafka-playground serve` with minimal clients that send Kafka protocol requests directly.
 
 mod cluster;
 mod hostile;
@@ -15,7 +15,7 @@ use std::net::TcpStream;
 use std::thread::sleep;
 use std::time::Duration;
 
-/// A broker that is silent for half a second is fenced, so that the test doesn't take long.
+/// The broker session timeout is half a second, to keep the test short.
 const SCENARIO: &str = "\
 cluster brokers=3 broker.session.timeout.ms=500 broker.heartbeat.interval.ms=100
 topic orders replicas=1,2,3
@@ -38,10 +38,10 @@ fn address(metadata: &MetadataResponse, broker: i32) -> String {
     format!("{}:{}", broker.host, broker.port)
 }
 
-/// A batch of one record, as a client sends it.
+/// Encodes a batch with one record, as a client would send it.
 fn batch(value: &str) -> Bytes {
     let record = Record { id: None, key: None, value: Some(value.into()), timestamp_ms: 1_750_000_000_000, coordinator: None };
-    let (first, rest) = RecordBatch::new([record]).to_bytes(0).expect("its bytes");
+    let (first, rest) = RecordBatch::new([record]).to_bytes(0).expect("the batch can be encoded");
     [&first[..], &rest[..]].concat().into()
 }
 
@@ -52,7 +52,7 @@ fn produce(topic_id: u128, records: Bytes) -> ProduceRequest {
 }
 
 fn write(address: &str, topic_id: u128, records: Bytes) -> (i16, i64) {
-    let Some(Response::Produce(produced)) = ask(address, produce(topic_id, records)) else { panic!("no answer") };
+    let Some(Response::Produce(produced)) = ask(address, produce(topic_id, records)) else { panic!("no Produce response") };
     let partition = &produced.responses[0].partition_responses[0];
     (partition.error_code, partition.base_offset)
 }
@@ -62,21 +62,21 @@ fn read(address: &str, topic_id: u128) -> Bytes {
     let topics = vec![FetchTopic { topic_id, partitions: vec![partition], ..Default::default() }];
     let Some(Response::Fetch(fetched)) = ask(address, FetchRequest { max_wait_ms: 5_000, min_bytes: 1, topics, ..Default::default() })
     else {
-        panic!("no answer")
+        panic!("no Fetch response")
     };
     fetched.responses[0].partitions[0].records.clone().expect("records")
 }
 
 #[test]
 fn a_client_writes_and_reads_while_a_broker_dies() {
-    // Why: people break this cluster under their own applications. What was acknowledged must be there when the leader is not.
+    // Why: users inject faults into this cluster while their applications use it. Acknowledged records must survive the loss of the leader.
     let mut cluster = Cluster::start("a-broker-dies", SCENARIO);
     let sent = batch("paid");
 
     let before = metadata(&cluster.bootstrap).expect("metadata");
     let (first, topic_id) = (address(&before, 1), before.topics[0].topic_id);
     assert_eq!((leader(&before), write(&first, topic_id, sent.clone())), (1, (0, 0)));
-    // The leader numbers the batch and notes its epoch. The rest stays as the client sent it.
+    // The leader sets the batch's base offset and leader epoch. The remaining bytes are unchanged.
     assert_eq!(read(&first, topic_id)[16..], sent[16..]);
 
     cluster.command("kill 1");
@@ -89,7 +89,7 @@ fn a_client_writes_and_reads_while_a_broker_dies() {
             })
         })
         .expect("a new leader");
-    assert!(TcpStream::connect(&first).is_err(), "a dead broker's port refuses");
+    assert!(TcpStream::connect(&first).is_err(), "a dead broker's port refuses connections");
     let second = address(&after, leader(&after));
     assert_eq!(write(&second, topic_id, sent.clone()), (0, 1));
     let records = read(&second, topic_id);

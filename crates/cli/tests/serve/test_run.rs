@@ -1,4 +1,4 @@
-//! `kafka-playground serve FILE -- COMMAND`: what a build sees of it.
+//! Tests the exit code and the reports of `kafka-playground serve FILE -- COMMAND`, as a CI build sees them.
 
 use crate::cluster::ask;
 use crate::{batch, metadata, produce};
@@ -7,7 +7,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// What a test run left behind.
+/// The exit code and the outputs of a test run.
 struct Run {
     code: Option<i32>,
     said: String,
@@ -15,7 +15,7 @@ struct Run {
     junit: String,
 }
 
-/// Runs a shell as the test. While it waits, `act` uses the cluster with this address.
+/// Runs `serve` with a waiting shell as the test command. Meanwhile, calls `act` with the first broker's address.
 fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> Run {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name).with_extension("txt");
     fs::write(&file, scenario).expect("the scenario can be written");
@@ -24,14 +24,14 @@ fn test(name: &str, scenario: &str, act: impl FnOnce(&str)) -> Run {
     command.arg("serve").arg(&file).arg("--save").arg(&saved).arg("--junit").arg(&junit).args(["--page", "0"]);
     command.args(["--", "sh", "-c", "echo $BOOTSTRAP_SERVERS; read go"]).stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut process = command.spawn().expect("the program starts");
-    let mut out = BufReader::new(process.stdout.take().expect("its output"));
+    let mut out = BufReader::new(process.stdout.take().expect("stdout is piped"));
     let mut bootstrap = String::new();
     out.read_line(&mut bootstrap).expect("the addresses");
     act(bootstrap.trim().split(',').next().expect("the first broker"));
-    process.stdin.take().expect("its input").write_all(b"\n").expect("it listens");
+    process.stdin.take().expect("stdin is piped").write_all(b"\n").expect("the shell reads stdin");
     let mut said = String::new();
     out.read_to_string(&mut said).expect("the report");
-    Run { code: process.wait().expect("an end").code(), said, saved, junit: fs::read_to_string(junit).expect("the XML") }
+    Run { code: process.wait().expect("the process exits").code(), said, saved, junit: fs::read_to_string(junit).expect("the XML") }
 }
 
 fn code(arguments: &[&str]) -> Option<i32> {
@@ -41,13 +41,13 @@ fn code(arguments: &[&str]) -> Option<i32> {
 
 #[test]
 fn the_exit_code_is_that_of_the_test_and_its_promises() {
-    // Why: a build goes by nothing else.
+    // Why: a CI build checks only the exit code.
     assert_eq!([code(&["true"]), code(&["false"]), code(&["no-such-program"])], [Some(0), Some(1), Some(2)]);
 }
 
 #[test]
 fn a_fault_that_never_strikes_fails_the_run() {
-    // Why: with a wrong name in its scenario, a test breaks nothing and proves nothing.
+    // Why: with a misspelled name in its scenario, a test injects no fault and would pass without proving anything.
     let run = test("never", "cluster brokers=1\ntopic orders replicas=1\non Produce order nth=40 kill 1\n", |_| {});
     assert_eq!(run.code, Some(1), "{}", run.said);
     assert!(run.said.contains("Never triggered, so not tested:\n  on Produce order nth=40 kill 1\n"), "{}", run.said);
@@ -56,21 +56,21 @@ fn a_fault_that_never_strikes_fails_the_run() {
 
 #[test]
 fn a_broken_promise_fails_the_run_and_is_reported_the_same_each_time() {
-    // Why: a client that gets no answer sends again, and without idempotence that stores the record twice. The author of the test needs the
-    // reason, again and again, until it is mended.
+    // Why: a client retries when a response is lost, and without idempotence the record is stored twice. The test's author needs the same
+    // explanation on every run until the bug is fixed.
     let scenario = "cluster brokers=1\ntopic orders replicas=1\npromise nothing-lost\npromise stored-once
 on Produce orders-0 nth=2 lose response\n";
     let run = |name: &str| {
         test(name, scenario, |address| {
             let topic_id = metadata(address).expect("metadata").topics[0].topic_id;
             assert!(ask(address, produce(topic_id, batch("a"))).is_some());
-            assert!(ask(address, produce(topic_id, batch("b"))).is_none(), "the answer is lost");
+            assert!(ask(address, produce(topic_id, batch("b"))).is_none(), "the response is lost");
             assert!(ask(address, produce(topic_id, batch("b"))).is_some());
         })
     };
     let (first, second) = (run("test-run-1"), run("test-run-2"));
     assert_eq!((first.code, second.code), (Some(1), Some(1)), "{}", first.said);
-    // Only times differ, and the link with them.
+    // Only the times differ between the runs, and therefore also the link.
     let timeless = |said: &str| {
         let lines = said.lines().filter(|line| !line.starts_with("To replay it"));
         // "BROKEN … (0:00.076)", and "  0:00.076  broker-1 …"
@@ -81,7 +81,7 @@ on Produce orders-0 nth=2 lose response\n";
     assert_eq!(timeless(&first.said), timeless(&second.said));
     assert!(first.said.starts_with("1 of 2 promises broken.\n  BROKEN  No record is stored twice (0:"), "{}", first.said);
     assert!(first.said.contains("1 record duplicated; the first is orders-0@2."), "{}", first.said);
-    // Other attributes are against the schema that Jenkins checks by.
+    // The schema that Jenkins validates against allows no other attributes.
     for part in
         [r#"<testsuites name="playground" tests="3" failures="1" errors="0">"#, r#"<failure message="Broken: No record is stored twice""#]
     {
@@ -89,6 +89,6 @@ on Produce orders-0 nth=2 lose response\n";
     }
 
     let report = Command::new(env!("CARGO_BIN_EXE_kafka-playground")).arg("report").arg(&first.saved).output().expect("the program starts");
-    assert_eq!(String::from_utf8_lossy(&report.stdout), first.said, "the recording says the same");
+    assert_eq!(String::from_utf8_lossy(&report.stdout), first.said, "the recording gives the same report");
     assert_eq!(report.status.code(), Some(1));
 }

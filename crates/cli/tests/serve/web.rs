@@ -1,4 +1,4 @@
-//! What the page asks of the server, and what others must not get.
+//! Tests the HTTP endpoints that the page uses, and that other origins cannot access them.
 
 use crate::cluster::Cluster;
 use kafka_playground::kafka::record::TopicPartition;
@@ -12,12 +12,12 @@ use std::time::Duration;
 
 const SCENARIO: &str = "cluster brokers=3\ntopic orders replicas=1,2,3\nproducer p1\n";
 
-/// Sends a request with these headers, and returns the status. The answer's body follows.
+/// Sends an HTTP request. Returns the status code and a reader positioned at the response body.
 fn send(cluster: &Cluster, request: &str, headers: &[(&str, &str)], body: &str) -> (u16, BufReader<TcpStream>) {
     let mut socket = TcpStream::connect(&cluster.page).expect("a connection");
     let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-    // Its oldest version has answers that end with the connection.
-    write!(socket, "{request} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len()).expect("it listens");
+    // Use HTTP/1.0, in which the response body ends when the connection closes.
+    write!(socket, "{request} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len()).expect("the write succeeds");
     let mut answer = BufReader::new(socket);
     let head: Vec<String> = answer.by_ref().lines().map(|line| line.expect("a line")).take_while(|line| !line.is_empty()).collect();
     (head[0].split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status"), answer)
@@ -30,7 +30,7 @@ fn command(cluster: &Cluster, line: &str) -> (u16, String) {
     (status, text)
 }
 
-/// An event of the run.
+/// A server-sent event from `GET /run`.
 #[derive(Debug, Default)]
 struct Event {
     kind: String,
@@ -38,7 +38,7 @@ struct Event {
     data: Vec<String>,
 }
 
-/// What the server tells of its run. Where its brokers listen is left out: that is another one's test.
+/// Subscribes to `GET /run` with `after` as the last event id. Skips the `brokers` events, which another test covers.
 fn follow(cluster: &Cluster, after: &str) -> impl Iterator<Item = Event> {
     let (status, answer) = send(cluster, "GET /run", &[("Host", &cluster.page), ("Last-Event-ID", after)], "");
     assert_eq!(status, 200);
@@ -58,7 +58,7 @@ fn follow(cluster: &Cluster, after: &str) -> impl Iterator<Item = Event> {
     .filter(|event| event.kind != "brokers")
 }
 
-/// Whether the run has such a command.
+/// Whether the recorded run contains a command with this name.
 fn was_told(cluster: &Cluster, command: &str) -> bool {
     let run = follow(cluster, "").next().expect("the run so far");
     run.data.iter().any(|line| line.split(' ').nth(1) == Some(command))
@@ -66,26 +66,26 @@ fn was_told(cluster: &Cluster, command: &str) -> bool {
 
 #[test]
 fn a_command_is_answered_once_it_is_done() {
-    // Why: a test in any language breaks and heals the cluster like this, and goes on when it is done.
+    // Why: tests in any language inject and heal faults over HTTP, and continue when the response arrives.
     let cluster = Cluster::start("web-command", SCENARIO);
     assert_eq!(command(&cluster, "produce p1 orders value=1\n"), (200, "orders-0@0\n".to_owned()));
     let (status, why) = command(&cluster, "kill 9");
     assert_eq!(status, 400, "{why}");
     let (status, why) = command(&cluster, "kill 1\nkill 2");
     assert_eq!((status, &*why), (400, "found 2 lines, expected one command\n"));
-    assert!(!was_told(&cluster, "kill"), "nothing that is wrong is done in part");
+    assert!(!was_told(&cluster, "kill"), "an invalid request is not partially applied");
 }
 
 #[test]
 fn a_stream_that_was_cut_goes_on_where_it_was() {
-    // Why: a page that lost its connection must not load hours of a run again, and must come to the same state as the cluster.
+    // Why: a page that reconnects must not download hours of the run again, and must reach the same state as the cluster.
     let cluster = Cluster::start("web-cut", SCENARIO);
     let begin = follow(&cluster, "").next().expect("the run so far");
     assert_eq!((&*begin.kind, begin.data[0].starts_with("cluster ")), ("begin", true));
 
     assert_eq!(command(&cluster, "produce p1 orders value=1").0, 200);
     let mut events = follow(&cluster, &begin.id);
-    let more = events.next().expect("what was missed");
+    let more = events.next().expect("the missed commands");
     assert_eq!((&*more.kind, more.data.len()), ("more", 2));
     assert!(more.data[0].ends_with(" produce p1 orders value=1"), "{more:?}");
 
@@ -97,12 +97,12 @@ fn a_stream_that_was_cut_goes_on_where_it_was() {
     assert_eq!(format!("{:016x}", here.lab.world().state_hash()), hash, "{run}");
 
     let other = Cluster::start("web-cut-other", SCENARIO);
-    assert_eq!(follow(&other, &begin.id).next().expect("its run").kind, "begin", "another cluster's run is another one");
+    assert_eq!(follow(&other, &begin.id).next().expect("an event").kind, "begin", "another cluster ignores the event id");
 }
 
 #[test]
 fn pages_of_other_sites_get_nothing_and_change_nothing() {
-    // Why: whatever a browser has open can send requests to this machine, and may have a name that was pointed at it.
+    // Why: any website open in the browser can send requests to this machine, including through DNS rebinding.
     let cluster = Cluster::start("web-others", SCENARIO);
     let own = format!("http://{}", cluster.page);
     let port = cluster.page.rsplit(':').next().expect("a port");
@@ -135,7 +135,7 @@ fn pages_of_other_sites_get_nothing_and_change_nothing() {
 
 #[test]
 fn a_port_that_is_taken_is_no_obstacle() {
-    // Why: many programs listen on 8080, and whoever only wants the cluster should not have to know of a page.
+    // Why: many programs listen on 8080, and a user who only needs the cluster should not have to configure the page.
     let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = taken.local_addr().expect("its address").port();
     let cluster = Cluster::with("web-taken", SCENARIO, &["--page", &port.to_string()]);
@@ -145,7 +145,8 @@ fn a_port_that_is_taken_is_no_obstacle() {
 
 #[test]
 fn a_reader_that_stops_reading_costs_no_memory() {
-    // Why: a laptop that sleeps with the page open must not fill this machine's memory. What the reader misses is not made before he reads on.
+    // Why: a laptop that sleeps with the page open must not exhaust the server's memory. Missed events are generated only when the
+    // subscriber reads again.
     let cluster = Cluster::start("web-slow", SCENARIO);
     let mut events = follow(&cluster, "");
     assert_eq!(events.next().expect("the run so far").kind, "begin");
@@ -169,7 +170,7 @@ fn a_reader_that_stops_reading_costs_no_memory() {
 
 #[test]
 fn what_is_older_than_the_server_keeps_is_forgotten() {
-    // Why: a cluster that runs for days must not fill the memory, and its page and its file must open at once.
+    // Why: a cluster that runs for days must use bounded memory, and its page and its saved file must open quickly.
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept.txt");
     let cluster = Cluster::with("web-keep", SCENARIO, &["--page", "0", "--keep", "500ms", "--save", &file.to_string_lossy()]);
     assert_eq!(command(&cluster, "produce p1 orders value=1\n").0, 200);
@@ -178,7 +179,7 @@ fn what_is_older_than_the_server_keeps_is_forgotten() {
         follow(&cluster, "").next().filter(|event| event.data[0].starts_with("world "))
     });
     let saved = fs::read_to_string(file).expect("the file");
-    for run in [begin.expect("a run that begins later").data.join("\n"), saved] {
+    for run in [begin.expect("a run that begins with a snapshot").data.join("\n"), saved] {
         let player = Player::open(&run).expect("the run opens");
         assert_eq!(player.lab.world().ledger.acknowledged(&TopicPartition::new(&"orders".into(), 0)), 1);
     }

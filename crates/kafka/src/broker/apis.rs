@@ -1,5 +1,5 @@
-//! Routes requests and replies (`KafkaApis`), and serves those that need no file of their own: Metadata, ListOffsets, OffsetForLeaderEpoch,
-//! InitProducerId, and admin requests, which are forwarded to the controller.
+//! Routes requests and replies (`KafkaApis`), and serves the simpler APIs: Metadata, ListOffsets, OffsetForLeaderEpoch, InitProducerId, and
+//! admin requests, which are forwarded to the controller.
 
 use super::disk::Write;
 use super::{Broker, Forwarded};
@@ -7,23 +7,23 @@ use crate::effect::{Channel, Effects, Incoming, Reply};
 use crate::errors::ErrorCode;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::group::GroupRequest;
-use crate::protocol::{ListedOffset, 
-    AdminRequest, BrokerInfo, CreatableTopic, Isolation, MetadataResponse, OffsetQuery, PartitionMetadata, Placement, Request, Response,
-    TopicMetadata,
+use crate::protocol::{
+    AdminRequest, BrokerInfo, CreatableTopic, Isolation, ListedOffset, MetadataResponse, OffsetQuery, PartitionMetadata, Placement,
+    Request, Response, TopicMetadata,
 };
 use crate::record::{Topic, TopicId, TopicPartition, is_valid_topic_name};
-use crate::timer::BrokerTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SECOND};
+use crate::timer::BrokerTimer;
 use std::rc::Rc;
 
-/// Time before a request is forwarded again.
+/// The delay before retrying to forward a request to the controller.
 const FORWARD_PAUSE: Micros = 50 * MILLISECOND;
 /// How long a broker tries to forward a request, even if its client has given up (`BrokerServer.clientToControllerChannelManager`).
 const FORWARD_TIMEOUT: Micros = 60 * SECOND;
 
 impl Broker {
-    /// Serves a request. Writes have to wait if the disk is slow.
+    /// Handles a request. Produce requests are queued first if the disk is slow.
     pub fn on_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         if let Request::Produce { .. } = &*incoming.request {
             if let Some(Write::Request(incoming)) = self.wait_for_disk(now, Write::Request(incoming), out) {
@@ -57,7 +57,7 @@ impl Broker {
             Request::Admin(AdminRequest::DeleteRecords { partition, offset }) => self.on_delete_records(ticket, partition, *offset, out),
             Request::Transaction(request) => self.on_transaction(now, ticket, request, out),
             Request::Share(request) => self.on_share(now, ticket, request, out),
-            // Any broker may change configurations; everything else is up to the controller.
+            // In ZooKeeper mode, configuration changes may be sent to any broker; other admin requests must go to the controller.
             Request::Admin(request @ AdminRequest::AlterConfigs { .. })
                 if self.zk.is_some() && !self.is_zk_controller() && !self.image.brokers.contains_key(&incoming.from.0) =>
             {
@@ -142,7 +142,7 @@ impl Broker {
         out.answer(ticket, self.metadata_of(answer));
     }
 
-    /// The brokers, with what there is to say of the topics that were asked for.
+    /// Builds a Metadata response from the unfenced brokers and the given topics.
     pub(super) fn metadata_of(&self, topics: Vec<TopicMetadata>) -> Response {
         let live = self.image.brokers.iter().filter(|(_, broker)| !broker.fenced);
         let brokers = live.map(|(id, broker)| BrokerInfo { id: *id, rack: broker.rack.clone() }).collect();
@@ -151,7 +151,7 @@ impl Broker {
         Response::Metadata(Box::new(MetadataResponse { brokers, controller, topics }))
     }
 
-    /// Asks the controller to create a missing topic, unless that request is already on its way.
+    /// Asks the controller to create a missing topic, unless such a request is already pending.
     pub(super) fn auto_create(
         &mut self,
         now: Micros,
@@ -275,7 +275,7 @@ impl Broker {
         }
     }
 
-    /// Forwards a request to the controller, whose response goes to `ticket`. If no controller is known, the request waits.
+    /// Forwards a request to the controller and relays the response to `ticket`. If no controller is known, the request is retried later.
     pub(super) fn forward(&mut self, now: Micros, ticket: Ticket, request: Rc<Request>, deadline: Micros, out: &mut Effects) {
         match self.controller() {
             Some(controller) => {

@@ -1,4 +1,4 @@
-//! Removes old records: by retention, by compaction, and when an administrator asks (DeleteRecords).
+//! Removes old records: by retention, by compaction, and on a DeleteRecords request.
 
 use super::Broker;
 use crate::effect::Effects;
@@ -6,12 +6,12 @@ use crate::errors::ErrorCode;
 use crate::fact::{Fact, RemovedBy};
 use crate::protocol::Response;
 use crate::record::{TopicPartition, is_internal};
-use crate::timer::BrokerTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 
-/// A DeleteRecords request that waits until every replica has moved its log start (`DelayedDeleteRecords`).
+/// A DeleteRecords request that waits until every replica has advanced its log start offset (`DelayedDeleteRecords`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct DelayedDelete {
     ticket: Ticket,
@@ -26,7 +26,7 @@ impl Broker {
         self.wake(now + self.settings.retention_check_interval.max(MILLISECOND), BrokerTimer::Retention, out);
     }
 
-    /// Compacts logs, and deletes the old segments of those that are also retained for a limited time (`LogCleaner.CleanerThread`).
+    /// Compacts logs, and deletes old segments of the compacted logs that also have the `delete` policy (`LogCleaner.CleanerThread`).
     pub(super) fn run_cleaner(&mut self, now: Micros, out: &mut Effects) {
         self.clean(now, true, out);
         if let Some(backoff) = self.settings.cleaner_backoff {
@@ -56,7 +56,7 @@ impl Broker {
         }
     }
 
-    /// Moves the start of a log that this broker leads (`Partition.deleteRecordsOnLeader`).
+    /// Advances the start offset of a log that this broker leads (`Partition.deleteRecordsOnLeader`).
     pub(super) fn on_delete_records(&mut self, ticket: Ticket, partition: &TopicPartition, offset: i64, out: &mut Effects) {
         match self.delete_records(partition, offset, out) {
             Ok(offset) => {
@@ -90,7 +90,7 @@ impl Broker {
         Ok(offset)
     }
 
-    /// Answers the DeleteRecords requests whose offset every live replica has reached (`Partition.lowWatermarkIfLeader`).
+    /// Completes the DeleteRecords requests whose offset every live replica has reached (`Partition.lowWatermarkIfLeader`).
     pub(super) fn check_deletes(&mut self, out: &mut Effects) {
         let deletes = std::mem::take(&mut self.deletes);
         for delete in deletes {

@@ -12,25 +12,25 @@ use crate::protocol::Response;
 use crate::protocol::group::{GroupRequest, GroupResponse};
 use crate::record::coordinator::CoordinatorRecord;
 use crate::record::{BatchKind, RecordBatch, Topic, TopicPartition};
-use crate::timer::{BrokerTimer, GroupTimer};
 use crate::sim::Micros;
 use crate::sim::network::Ticket;
+use crate::timer::{BrokerTimer, GroupTimer};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";
 pub(super) const TRANSACTION_TOPIC: &str = "__transaction_state";
 
-/// What a coordinator's records were written for.
+/// The action to take when a coordinator's append commits or fails.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) enum WrittenFor {
-    /// The coordinator of groups or transactions hears of it.
+    /// Notify the group or transaction coordinator.
     Append(AppendId),
-    /// A share coordinator answers, if anybody asked.
+    /// Send the pending share response, if there is one.
     Share(Option<share::Answer>),
 }
 
-/// Records of a coordinator that wait to be committed.
+/// A coordinator's append that is waiting to be committed.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Wait {
     purpose: WrittenFor,
@@ -48,7 +48,7 @@ impl Broker {
             out.answer(ticket, Response::Group(Box::new(GroupResponse::FindCoordinator { error, broker })));
             return;
         }
-        // A group has one type, even without members: nobody joins a share group with another protocol.
+        // A group keeps its type even when empty, so a share group cannot be joined with another protocol.
         let refused = match request {
             GroupRequest::JoinGroup(join) => Some((&join.group, ErrorCode::InconsistentGroupProtocol)),
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => Some((&heartbeat.group, ErrorCode::GroupIdNotFound)),
@@ -75,7 +75,7 @@ impl Broker {
         self.apply_coordinator(now, effects, out);
     }
 
-    /// The leader of the group's partition of `__consumer_offsets`. If that topic is missing, it gets created.
+    /// Returns the leader of the group's `__consumer_offsets` partition. If the topic is missing, requests its creation.
     fn find_coordinator(&mut self, now: Micros, group: &str, out: &mut Effects) -> Option<i32> {
         let image = self.image.clone();
         let Some(topic) = image.topics.get(OFFSETS_TOPIC) else {
@@ -104,7 +104,8 @@ impl Broker {
         }
     }
 
-    /// Writes the records of the coordinator of groups or transactions. Those of a transaction carry its producer.
+    /// Appends records of the group or transaction coordinator. Transactional offset commits are written with their producer's id and
+    /// epoch.
     pub(super) fn append_records(&mut self, now: Micros, topic: &Topic, append: Append, out: &mut Effects) {
         let mut batch = RecordBatch::new(append.records);
         if let Some(CoordinatorRecord::PendingOffset { producer, .. }) =
@@ -139,7 +140,7 @@ impl Broker {
         }
     }
 
-    /// Waits until the high watermark has reached `required`.
+    /// Registers a callback that runs when the high watermark reaches `required`.
     pub(super) fn await_append(&mut self, purpose: WrittenFor, partition: &TopicPartition, required: i64) {
         self.coordinator_waits.push_back(Wait { purpose, partition: partition.clone(), required });
     }

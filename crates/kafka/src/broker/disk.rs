@@ -1,4 +1,4 @@
-//! A broker's disk: its log directories, how they fail, what a power loss destroys, and how slow it is.
+//! A broker's disk: log directories, directory failures, power loss and write latency.
 
 use super::replica::Role;
 use super::{Broker, BrokerState};
@@ -8,12 +8,12 @@ use crate::log::Log;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::{Request, Response};
 use crate::record::{DirectoryId, TopicId, TopicPartition};
-use crate::timer::BrokerTimer;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
+use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// How long replicas wait for others that go in the same AssignReplicasToDirs request (`AssignmentsManagerDeadlineFunction`).
+/// How long directory assignments are collected into one AssignReplicasToDirs request (`AssignmentsManagerDeadlineFunction`).
 const ASSIGN_PAUSE: Micros = 100 * MILLISECOND;
 
 /// A directory of `log.dirs`.
@@ -23,11 +23,11 @@ pub struct Directory {
     /// The `directory.id` in its `meta.properties`.
     pub id: DirectoryId,
     pub online: bool,
-    /// Whether the controller knows that it has failed.
+    /// Whether the directory's failure has been reported to the controller.
     reported: bool,
 }
 
-/// What survives the process.
+/// The persistent state of a broker, which survives a restart.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Disk {
     /// The logs, while no process has them open.
@@ -36,7 +36,7 @@ pub struct Disk {
     pub high_watermarks: SortedMap<TopicPartition, i64>,
     /// The broker epoch that a clean shutdown stored, which proves that no records were lost (`CleanShutdownFileHandler`).
     pub clean_shutdown_epoch: Option<i64>,
-    /// The first one has the metadata log.
+    /// The log directories. The first one holds the metadata log.
     pub directories: Vec<Directory>,
     /// Time that each write takes.
     pub latency: Micros,
@@ -59,7 +59,8 @@ impl Disk {
         DirectoryId((u64::from(broker.unsigned_abs()) << 32) | u64::from(self.formatted))
     }
 
-    /// Replaces the disk by an empty one, whose directories have new ids. Returns the partitions that lost records, with their log end and start.
+    /// Replaces the disk with an empty one whose directories have new ids. Returns (partition, log end offset, log start offset) for each
+    /// partition that lost records.
     pub fn replace(&mut self, broker: i32) -> Vec<(TopicPartition, i64, i64)> {
         let lost = self.logs.iter().map(|(p, (_, log))| (p.clone(), log.end_offset(), log.start_offset()));
         let lost = lost.filter(|(_, end, start)| end > start).collect();
@@ -73,8 +74,8 @@ impl Disk {
         lost
     }
 
-    /// Loses everything that was not flushed. With `keep`, only these partitions lose records, from their offset on.
-    /// Returns the partitions that lost records, with their log end before and after.
+    /// Discards all unflushed data. If `keep` is given, only the listed partitions lose records, each from the given offset on. Returns
+    /// (partition, old log end offset, new log end offset) for each partition that lost records.
     pub fn lose_power(&mut self, keep: Option<&[(TopicPartition, i64)]>) -> Vec<(TopicPartition, i64, i64)> {
         let mut lost = Vec::new();
         for (partition, (_, log)) in &mut self.logs {
@@ -132,7 +133,7 @@ impl Broker {
         }
     }
 
-    /// The log directories for the registration.
+    /// The online log directories to list in the broker's registration.
     pub(super) fn registered_directories(&self) -> Rc<[DirectoryId]> {
         self.disk.online_ids()
     }
@@ -142,14 +143,14 @@ impl Broker {
         self.disk.offline_ids()
     }
 
-    /// Notes that the controller has received a heartbeat with these failed directories.
+    /// Marks these failed directories as reported, after the controller has received them in a heartbeat.
     pub(super) fn directories_reported(&mut self, reported: &[DirectoryId]) {
         for directory in self.disk.directories.iter_mut().filter(|d| reported.contains(&d.id)) {
             directory.reported = true;
         }
     }
 
-    /// The directory in the partition's registration if it is online here, or else the one with the fewest logs (`LogManager.nextLogDirs`).
+    /// Chooses a directory for a new log: `assigned` if it is online, otherwise the one with the fewest logs (`LogManager.nextLogDirs`).
     pub(super) fn directory_for(&self, assigned: DirectoryId) -> DirectoryId {
         let mut best: Option<(usize, DirectoryId)> = None;
         for directory in self.disk.directories.iter().filter(|d| d.online) {
@@ -165,8 +166,8 @@ impl Broker {
         best.map_or(DirectoryId::UNASSIGNED, |(_, id)| id)
     }
 
-    /// Fails a log directory (`ReplicaManager.handleLogDirFailure`). Returns false if the broker can't go on, because it was the last one or has
-    /// the metadata log.
+    /// Fails a log directory (`ReplicaManager.handleLogDirFailure`). Returns false if the broker must stop, because the directory was the
+    /// last one online or holds the metadata log.
     pub fn lose_directory(&mut self, now: Micros, name: &str, out: &mut Effects) -> bool {
         let Some(index) = self.disk.directories.iter().position(|d| *d.name == *name) else { return true };
         let id = self.disk.directories[index].id;
@@ -205,33 +206,33 @@ impl Broker {
         true
     }
 
-    /// Stops the broker if it could not tell the controller in time about a failed directory (`BrokerLifecycleManager`).
+    /// Stops the broker if it could not report a failed directory to the controller in time (`BrokerLifecycleManager`).
     pub(super) fn on_directory_deadline(&mut self, now: Micros, out: &mut Effects) {
         if self.disk.directories.iter().any(|d| !d.online && !d.reported) {
             self.stop(now, out);
         }
     }
 
-    /// Notes that a replica is not in the directory that the controller knows.
+    /// Queues a replica whose actual directory differs from the one in the controller's metadata.
     pub(super) fn note_unassigned(&mut self, partition: &TopicPartition) {
         if !self.unassigned.contains(partition) {
             self.unassigned.push(partition.clone());
         }
     }
 
-    /// Sets the timer for the next request about directories, if one is needed.
+    /// Schedules an AssignReplicasToDirs request if any assignments are queued.
     pub(super) fn schedule_assignment(&self, now: Micros, out: &mut Effects) {
         if !self.unassigned.is_empty() {
             self.wake(now + ASSIGN_PAUSE, BrokerTimer::AssignDirectories, out);
         }
     }
 
-    /// Tells the controller in which directories replicas are. Like `AssignmentsManager`, it sends one request at a time.
+    /// Sends the queued directory assignments to the controller. As in `AssignmentsManager`, only one request is in flight at a time.
     pub(super) fn assign_directories(&mut self, out: &mut Effects) {
         if self.assigning || self.epoch < 0 || self.unassigned.is_empty() {
             return;
         }
-        // With the first metadata of the next controller, this is tried again.
+        // If no controller is known, this is retried when the next controller's metadata arrives.
         let Some(controller) = self.controller() else { return };
         let image = self.image.clone();
         let mut replicas = Vec::new();
@@ -273,12 +274,12 @@ impl Broker {
         self.wake(now.saturating_add(self.settings.flush_scheduler_interval), BrokerTimer::Flush, out);
     }
 
-    /// Delays a write if the disk is slow; otherwise returns it.
+    /// Queues a write if the disk is slow. Otherwise returns the write, for the caller to perform immediately.
     pub(super) fn wait_for_disk(&mut self, now: Micros, write: Write, out: &mut Effects) -> Option<Write> {
         if self.disk.latency == 0 && self.writes.is_empty() {
             return Some(write);
         }
-        // A disk does one write after the other.
+        // A disk performs writes sequentially.
         let free_at = self.writes.back().map_or(now, |(due, _)| *due);
         let due = free_at + self.disk.latency;
         self.writes.push_back((due, write));

@@ -52,12 +52,13 @@ impl Broker {
         self.fetch_sessions.insert(ticket.connection, session);
     }
 
-    /// The session of a request's connection. Its entry stays, so that putting it back moves no other.
+    /// Takes the fetch session of the request's connection. An empty entry stays in the map, so that reinserting the session shifts no
+    /// other entries.
     fn take_session(&mut self, ticket: Ticket) -> FetchSession {
         self.fetch_sessions.get_mut(&ticket.connection).map(std::mem::take).unwrap_or_default()
     }
 
-    /// Reads for a follower, and takes note of what it has copied.
+    /// Reads for a follower, and updates the leader's record of that follower's progress.
     fn read_for_follower(
         &mut self,
         now: Micros,
@@ -99,8 +100,8 @@ impl Broker {
         answer
     }
 
-    /// Calls `visit` with each partition of a session and its replica here, if there is one. Both are in order, so that one walk along the
-    /// replicas finds them all. Searching for each would make a cluster with groups a tenth slower.
+    /// Calls `visit` with each partition of a session and its local replica, if any. Both lists are sorted, so a single pass finds all
+    /// replicas. Looking up each one would make a cluster with groups 10% slower.
     fn visit_replicas<'s>(
         &mut self,
         session: &'s FetchSession,
@@ -122,7 +123,7 @@ impl Broker {
         self.replicas = replicas;
     }
 
-    /// Reads all partitions of a session, without side effects. Those without news are left out.
+    /// Reads all partitions of a session, without side effects. Unchanged partitions are omitted.
     fn read(&mut self, fetch: &FetchRequest, session: &FetchSession) -> Vec<FetchedPartition> {
         let mut answer = Vec::new();
         if fetch.replica.is_some() {
@@ -139,8 +140,8 @@ impl Broker {
         answer
     }
 
-    /// What a response has to say about a partition, if anything (`CachedPartition.maybeUpdateResponseData`).
-    #[inline(always)] // most partitions have none, and the call costs as much as finding that out
+    /// Reads one partition of a session, or returns `None` if the response can omit it (`CachedPartition.maybeUpdateResponseData`).
+    #[inline(always)] // most partitions are unchanged, and the call would cost as much as that check
     fn news(&self, fetch: &FetchRequest, cached: &CachedPartition, replica: Option<&Replica>) -> Option<FetchedPartition> {
         let p = &cached.asked;
         let Some(replica) = replica else { return Some(failed(&p.partition, self.missing_error(&p.partition))) };
@@ -158,7 +159,7 @@ impl Broker {
         Some(read)
     }
 
-    /// The follower in the consumer's rack that has copied most, unless the leader stands there itself (`RackAwareReplicaSelector`).
+    /// The most up-to-date in-sync follower in the consumer's rack, or `None` if the leader is in that rack (`RackAwareReplicaSelector`).
     fn preferred_read_replica(&self, replica: &Replica, fetch_offset: i64, rack: &Rc<str>) -> Option<i32> {
         let leader = replica.leader().filter(|_| self.rack.as_ref() != Some(rack))?;
         let in_rack = |id: &i32| self.image.brokers.get(id).is_some_and(|broker| !broker.fenced && broker.rack.as_ref() == Some(rack));
@@ -181,8 +182,8 @@ impl Broker {
         }
     }
 
-    /// Answers a waiting fetch if there is enough, or if its time `is_up`. The follower's state was updated when the request arrived, and is
-    /// not updated again.
+    /// Completes a delayed fetch if it has enough data or has expired (`is_up`). The follower's state was updated when the request arrived,
+    /// and is not updated again.
     pub(super) fn try_fetch(&mut self, ticket: Ticket, is_up: bool, out: &mut Effects) {
         let Some(request) = self.fetches.get(&ticket).map(|delayed| delayed.request.clone()) else { return };
         let Request::Fetch(fetch) = &*request else { return };
@@ -197,7 +198,7 @@ impl Broker {
     }
 }
 
-/// Cuts a response off at its limit. Its first batch always fits (`ReplicaManager.readFromLog`).
+/// Truncates a response to `max_bytes`. The first batch is always kept (`ReplicaManager.readFromLog`).
 fn limit(answer: &mut [FetchedPartition], max_bytes: i32) {
     let mut bytes = 0;
     for batches in answer.iter_mut().map(|p| &mut p.batches) {
@@ -297,7 +298,7 @@ pub(super) fn failed(partition: &TopicPartition, error: ErrorCode) -> FetchedPar
     }
 }
 
-/// Whether a response doesn't have to wait, because of its size, an error or a divergence.
+/// Whether a fetch can complete now: it has enough bytes, an error, a diverging epoch or a preferred read replica.
 fn is_enough(fetch: &FetchRequest, answer: &[FetchedPartition]) -> bool {
     let mut bytes = 0;
     for p in answer {

@@ -1,4 +1,5 @@
-//! Following: fetching from leaders, truncating the log when it diverges, and learning high watermarks (`AbstractFetcherThread`).
+//! The replica fetcher: fetches from leaders, truncates a diverged log, and updates the follower's high watermark
+//! (`AbstractFetcherThread`).
 
 use super::Broker;
 use super::replica::{Replica, Role};
@@ -8,10 +9,12 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::fetch_session::FetchSessionHandler;
 use crate::log::FlushPolicy;
-use crate::protocol::{ListedOffset, BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, OffsetQuery, Request, Response};
+use crate::protocol::{
+    BrokerEpoch, FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
+};
 use crate::record::{TopicPartition, is_internal};
-use crate::timer::BrokerTimer;
 use crate::sim::{Few, Micros, NodeId};
+use crate::timer::BrokerTimer;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -23,8 +26,8 @@ pub(super) struct Fetcher {
 }
 
 impl Broker {
-    /// Makes the fetcher give up a partition until its leader changes or the broker restarts, as after an error of its log
-    /// (`AbstractFetcherThread.markPartitionFailed`). Returns false if this broker doesn't follow it.
+    /// Stops fetching a partition until its leader changes or the broker restarts, as Kafka does after a log error
+    /// (`AbstractFetcherThread.markPartitionFailed`). Returns false if this broker doesn't follow the partition.
     pub fn fail_partition(&mut self, partition: &TopicPartition) -> bool {
         match self.replicas.get_mut(partition) {
             Some(r) if matches!(r.role, Role::Follower { .. }) => {
@@ -35,7 +38,7 @@ impl Broker {
         }
     }
 
-    /// The same for a partition that it will only get.
+    /// Like `fail_partition`, for a partition that this broker doesn't follow yet. Takes effect when the broker becomes a follower.
     pub fn give_up(&mut self, partition: TopicPartition) {
         self.given_up.insert(partition);
     }
@@ -68,7 +71,7 @@ impl Broker {
         let is_ready = |r: &&Replica| r.fetch_not_before <= now && !r.asks_epoch_end;
         if !followed().any(|r| is_ready(&r)) {
             if followed().next().is_none() {
-                // The next one begins a new fetch session (`AbstractFetcherManager.shutdownIdleFetcherThreads`).
+                // Remove the idle fetcher; a later one begins a new fetch session (`AbstractFetcherManager.shutdownIdleFetcherThreads`).
                 self.fetchers.remove(&leader);
             } else if let Some(next) = followed().map(|r| r.fetch_not_before).filter(|at| *at > now).min() {
                 self.wake(next, BrokerTimer::Fetcher(leader), out);
@@ -126,7 +129,7 @@ impl Broker {
                     }
                 }
                 self.replicas = replicas;
-                // Only consumers that read from this follower wait for it.
+                // Delayed fetches on a follower can only come from consumers that read from it.
                 if !self.fetches.is_empty() {
                     with_news.into_iter().for_each(|partition| self.complete_fetches(partition, out));
                 }
@@ -209,7 +212,7 @@ impl Broker {
         }
         let first = r.log.end_offset();
         for batch in &fetched.batches {
-            // Batches of a newer leader epoch have to wait for our metadata (KAFKA-18723).
+            // Batches from a newer leader epoch must wait until this broker's metadata has that epoch (KAFKA-18723).
             if (asked.current_leader_epoch >= 0 && batch.leader_epoch > r.leader_epoch) || batch.base_offset < r.log.end_offset() {
                 break;
             }
@@ -230,11 +233,18 @@ impl Broker {
         }
     }
 
-    /// Continues within the leader's log after our fetch offset was out of its range (`AbstractFetcherThread.fetchOffsetAndTruncate`).
+    /// Handles the leader's offsets after OFFSET_OUT_OF_RANGE: truncates or restarts the log to be within the leader's range
+    /// (`AbstractFetcherThread.fetchOffsetAndTruncate`).
     pub(super) fn on_leader_offsets(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let leader = reply.from.0;
         let Ok(Response::ListOffsets(answer)) = &reply.result else { return };
-        let [ListedOffset { partition, error: ErrorCode::None, offset: end, .. }, ListedOffset { error: ErrorCode::None, offset: start, .. }] = answer.as_slice() else { return };
+        let [
+            ListedOffset { partition, error: ErrorCode::None, offset: end, .. },
+            ListedOffset { error: ErrorCode::None, offset: start, .. },
+        ] = answer.as_slice()
+        else {
+            return;
+        };
         let Some(r) = self.replicas.get_mut(partition) else { return };
         if !matches!(r.role, Role::Follower { leader: l } if l == leader) {
             return;

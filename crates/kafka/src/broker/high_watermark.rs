@@ -7,7 +7,8 @@ use crate::record::{TopicPartition, is_internal};
 use crate::sim::Micros;
 
 impl Broker {
-    /// Advances it as far as every in-sync replica has the log, if this broker leads the partition, and completes the requests waiting for it.
+    /// If this broker leads the partition, advances the high watermark to the lowest log end offset of the in-sync replicas, and completes
+    /// the requests waiting for it.
     pub(super) fn advance_high_watermark(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let Some(replica) = self.replicas.get(partition).filter(|r| r.high_watermark < r.log.end_offset()) else { return };
         let Some(to) = replica.next_high_watermark(now, self.settings.replica_lag_time_max, &*self.image) else { return };

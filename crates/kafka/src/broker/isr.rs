@@ -1,4 +1,4 @@
-//! ISR changes: what a leader proposes and the controller decides (`AlterPartitionManager`).
+//! Proposes ISR changes to the controller and handles its responses (`AlterPartitionManager`).
 
 use super::Broker;
 use super::lifecycle::LOOK_FOR_CONTROLLER;
@@ -8,10 +8,10 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::protocol::{AlterPartitionItem, AlteredPartition, Request, Response};
 use crate::record::TopicPartition;
-use crate::timer::BrokerTimer;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::BrokerTimer;
 
-/// Time before a failed proposal is sent again.
+/// The delay before a failed AlterPartition request is retried.
 const RETRY_PAUSE: Micros = 50 * MILLISECOND;
 
 impl Broker {
@@ -39,7 +39,7 @@ impl Broker {
         self.wake(now + lag_max / 2, BrokerTimer::IsrCheck, out);
     }
 
-    /// Sends all proposals that are not on their way yet, one request at a time.
+    /// Sends all unsent ISR proposals. Only one request is in flight at a time.
     pub(super) fn send_alter_partition(&mut self, now: Micros, out: &mut Effects) {
         if !self.wants_alter || self.alter_in_flight || self.alter_waits || self.epoch < 0 {
             return;

@@ -5,21 +5,21 @@ use crate::effect::{Channel, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::protocol::{Broken, BrokerRegistrationRequest, Request, Response};
-use crate::timer::BrokerTimer;
 use crate::sim::{MILLISECOND, Micros, SECOND};
+use crate::timer::BrokerTimer;
 
-/// The default of `log.flush.scheduler.interval.ms`, which means never.
+/// Flush intervals from this value up mean "never", which is the default of `log.flush.scheduler.interval.ms`.
 const FOREVER: Micros = i64::MAX / 8;
-// Time between heartbeats while the broker catches up, and while it waits to be allowed to stop.
+// Heartbeat intervals while the broker catches up, and while it waits for permission to shut down.
 const STARTING_PAUSE: Micros = 10 * MILLISECOND;
 const STOPPING_PAUSE: Micros = 50 * MILLISECOND;
-/// Time before a broker looks for the active controller again (`NodeToControllerChannelManager`).
+/// The delay before a broker looks for the active controller again (`NodeToControllerChannelManager`).
 pub(super) const LOOK_FOR_CONTROLLER: Micros = 100 * MILLISECOND;
-/// How long a broker waits to be allowed to stop (`BrokerServer.shutdown`).
+/// How long a broker waits for the controller's permission to shut down (`BrokerServer.shutdown`).
 const SHUTDOWN_LIMIT: Micros = 300 * SECOND;
 
 impl Broker {
-    /// Starts the process with what is on the disk.
+    /// Starts the process from the state on disk.
     pub fn start(&mut self, now: Micros, out: &mut Effects) {
         self.state = BrokerState::Starting;
         self.incarnation += 1;
@@ -69,7 +69,7 @@ impl Broker {
         }
     }
 
-    /// Stops without the controller's permission, which took too long.
+    /// Shuts down without the controller's permission after the controlled shutdown has timed out.
     pub(super) fn on_shutdown_deadline(&mut self, now: Micros, out: &mut Effects) {
         if self.state == BrokerState::ControlledShutdown {
             self.shut_down(now, out);
@@ -82,7 +82,7 @@ impl Broker {
         for (_, replica) in &mut self.replicas {
             replica.log.close();
         }
-        // It only counts as proof of a clean shutdown if every directory has it.
+        // The clean shutdown file only counts if it is written to every directory.
         let whole = self.disk.directories.iter().all(|d| d.online);
         self.disk.clean_shutdown_epoch = whole.then_some(self.epoch);
         if self.zk.is_some() {

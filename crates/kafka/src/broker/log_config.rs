@@ -11,28 +11,28 @@ use crate::sim::{Micros, SortedMap};
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-/// Values come from the topic, or else from the dynamic configuration of brokers, or else from `server.properties`.
+/// A topic's effective log configuration. Precedence: topic configuration, dynamic broker configuration, `server.properties`.
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct LogConfig {
     pub(super) min_insync_replicas: i32,
     pub(super) max_message_bytes: i32,
-    /// When appending flushes the log.
+    /// Determines when an append flushes the log.
     pub(super) flush: FlushPolicy,
-    /// `flush.ms`, after which the log flusher does.
+    /// `flush.ms`: the time after which the background flusher flushes the log.
     pub(super) flush_interval: Micros,
     pub(super) retention: Retention,
-    /// If `cleanup.policy` contains `compact`.
+    /// Set if `cleanup.policy` contains `compact`.
     pub(super) compaction: Option<Compaction>,
 }
 
-/// The configurations read so far, and the image they were read from.
+/// A cache of each topic's log configuration, with the configuration image that it was computed from.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogConfigs {
     of: Rc<ConfigurationsImage>,
     topics: SortedMap<Topic, LogConfig>,
 }
 
-/// Whatever was read can be read again: it makes no difference to the state.
+/// The cache can be recomputed, so it does not contribute to the state hash.
 impl Hash for LogConfigs {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
@@ -89,7 +89,7 @@ impl LogConfig {
         }
     }
 
-    /// Whether an administrator may delete records: not while only compaction removes them (`Partition.deleteRecordsOnLeader`).
+    /// Whether DeleteRecords is allowed, which it is not for compact-only topics (`Partition.deleteRecordsOnLeader`).
     pub(super) fn allows_delete_records(&self) -> bool {
         self.retention.delete || self.compaction.is_none()
     }

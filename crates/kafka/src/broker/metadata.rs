@@ -1,4 +1,5 @@
-//! Follows the metadata log and gives replicas the roles it says (`BrokerMetadataPublisher`, `ReplicaManager.applyDelta`).
+//! Fetches the metadata log and makes local replicas leaders or followers accordingly (`BrokerMetadataPublisher`,
+//! `ReplicaManager.applyDelta`).
 
 use super::Broker;
 use super::replica::{Eligibility, Replica, Role};
@@ -9,14 +10,14 @@ use crate::metadata::registration::{NO_LEADER, PartitionRegistration};
 use crate::metadata::{MetadataImage, MetadataRecord};
 use crate::protocol::{FetchMetadata, QuorumLeader, Request, Response};
 use crate::record::{DirectoryId, TopicId, TopicPartition};
-use crate::timer::BrokerTimer;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::BrokerTimer;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// How long a controller may hold a fetch of the metadata log.
 const METADATA_MAX_WAIT: Micros = 500 * MILLISECOND;
-/// Time before a failed fetch is repeated.
+/// The delay before a failed metadata fetch is retried.
 const METADATA_BACKOFF: Micros = 50 * MILLISECOND;
 
 impl Eligibility for MetadataImage {
@@ -26,7 +27,7 @@ impl Eligibility for MetadataImage {
 }
 
 impl Broker {
-    /// Fetches from the quorum's leader, or from each controller in turn while the leader is unknown or silent.
+    /// Fetches metadata from the quorum leader, or from each controller in turn while the leader is unknown or unresponsive.
     pub(super) fn fetch_metadata(&mut self, out: &mut Effects) {
         let any = || self.controllers.get(self.bootstrap % self.controllers.len().max(1)).copied();
         let Some(to) = self.controller().filter(|_| !self.leader_is_silent).or_else(any) else { return };
@@ -60,7 +61,7 @@ impl Broker {
             }
             _ if news && self.quorum.leader.is_some() => self.fetch_metadata(out),
             _ => {
-                // Ask the others in turn, and the leader again after them.
+                // Try the other controllers in turn, then the leader again.
                 if let (false, Some(leader)) = (self.leader_is_silent, self.controller()) {
                     self.leader_is_silent = true;
                     self.bootstrap = self.controllers.iter().position(|c| *c == leader).unwrap_or(0);
@@ -71,7 +72,7 @@ impl Broker {
         }
     }
 
-    /// Notes the leader of the quorum. Returns whether it is new.
+    /// Updates the known quorum leader if `heard` is more recent. Returns whether it was.
     fn hear_of_leader(&mut self, heard: QuorumLeader) -> bool {
         let news = heard.epoch > self.quorum.epoch || heard.epoch == self.quorum.epoch && self.quorum.leader.is_none();
         if news {
@@ -110,7 +111,7 @@ impl Broker {
         self.retry_waiting(now, out);
     }
 
-    /// The broker has caught up: gives all its replicas their roles.
+    /// Applies the metadata to all local replicas, once the broker has caught up with the metadata log.
     pub(super) fn publish_all(&mut self, now: Micros, out: &mut Effects) {
         self.publishing = true;
         let image = self.image.clone();
@@ -193,7 +194,7 @@ impl Broker {
         }
     }
 
-    /// The replica of a partition. If it is new, its log comes from the disk.
+    /// Returns the local replica of a partition, creating it if necessary. A new replica reuses the log on disk, if there is one.
     pub(super) fn host_replica(
         &mut self,
         now: Micros,

@@ -1,4 +1,4 @@
-//! A broker: its process and its disk. Requests, replies and timers are passed on to the files beside this one.
+//! A broker's state, in memory and on disk. The submodules handle its requests, replies and timers.
 
 mod apis;
 mod cleanup;
@@ -28,10 +28,10 @@ use crate::log::Log;
 use crate::metadata::MetadataImage;
 use crate::protocol::{BrokerEpoch, QuorumLeader, Request};
 use crate::record::{Topic, TopicPartition};
-use crate::timer::{Alarm, BrokerTimer, Timer};
-use crate::transaction::coordinator::TransactionCoordinator;
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, NodeId, SortedMap};
+use crate::timer::{Alarm, BrokerTimer, Timer};
+use crate::transaction::coordinator::TransactionCoordinator;
 use fetch::DelayedFetch;
 use fetcher::Fetcher;
 use log_config::LogConfigs;
@@ -51,42 +51,44 @@ pub enum BrokerState {
     /// Registering, or catching up with the metadata log.
     Starting,
     Running,
-    /// Handing its leaderships over before it stops.
+    /// Transferring its leaderships before it stops.
     ControlledShutdown,
 }
 
+/// A request being forwarded to the controller.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct Forwarded {
     ticket: Ticket,
     deadline: Micros,
 }
 
+/// A Kafka broker: the state of its process, and its disk.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Broker {
     pub id: i32,
     pub rack: Option<Rc<str>>,
     pub settings: BrokerSettings,
     pub state: BrokerState,
-    /// Counts the starts of its process.
+    /// How many times the process has started.
     pub incarnation: u64,
-    /// The epoch of its registration, or -1.
+    /// The broker epoch of its registration, or -1 if it is not registered.
     pub epoch: i64,
-    /// The metadata log up to the offset it has read.
+    /// The cluster metadata, as far as this broker has read the metadata log.
     pub image: Rc<MetadataImage>,
     pub disk: Disk,
-    /// Its replicas while the process runs; otherwise their logs are on the disk.
+    /// The hosted replicas. Empty while the process is down; their logs are then in `disk`.
     pub replicas: SortedMap<TopicPartition, Replica>,
     pub groups: GroupCoordinator,
     pub transactions: TransactionCoordinator,
-    /// Its part in share groups.
+    /// State for share groups.
     pub share: Box<Share>,
-    /// Whether the controller's last heartbeat response said that it is fenced.
+    /// Whether the broker is fenced, according to the last heartbeat response.
     pub fenced: bool,
-    /// Its part in ZooKeeper mode; `None` in KRaft.
+    /// State for ZooKeeper mode; `None` in KRaft mode.
     pub zk: Option<Box<ZkClient>>,
-    /// The leader of the controllers' quorum, as far as it knows.
+    /// The last known leader of the controller quorum.
     pub quorum: QuorumLeader,
-    /// All controllers, and which of them to ask for metadata while the leader is unknown or silent.
+    /// All controllers. `bootstrap_index` selects the one to fetch metadata from while the leader is unknown or unresponsive.
     controllers: Vec<NodeId>,
     bootstrap: usize,
     leader_is_silent: bool,
@@ -97,7 +99,7 @@ pub struct Broker {
     log_configs: LogConfigs,
     fetchers: SortedMap<i32, Fetcher>,
     fetches: SortedMap<Ticket, DelayedFetch>,
-    /// By connection: after a failure, a client opens a new connection and begins a new session.
+    /// Keyed by connection id: after a failure, a client opens a new connection and begins a new session.
     fetch_sessions: SortedMap<u64, FetchSession>,
     requests_due: Alarm,
     produces: SortedMap<Ticket, DelayedProduce>,
@@ -117,12 +119,12 @@ pub struct Broker {
     auto_creating: BTreeSet<Topic>,
     /// Partitions whose log directory has failed (KAFKA_STORAGE_ERROR).
     offline: Vec<TopicPartition>,
-    /// Replicas that it won't fetch once it has them, until their leader changes.
+    /// Partitions to mark as failed as soon as this broker becomes their follower.
     given_up: BTreeSet<TopicPartition>,
-    /// Replicas in a log directory that the controller doesn't know yet.
+    /// Replicas whose log directory has not been reported to the controller yet.
     unassigned: Vec<TopicPartition>,
     assigning: bool,
-    /// Writes to a slow disk, and when each is done.
+    /// Writes queued for a slow disk, each with its completion time.
     writes: VecDeque<(Micros, disk::Write)>,
 }
 
@@ -183,23 +185,25 @@ impl Broker {
         }
     }
 
-    /// Changes its `server.properties` while it is stopped.
+    /// Replaces the settings (`server.properties`) of a stopped broker.
     pub fn reconfigure(&mut self, settings: BrokerSettings) {
         self.zk = settings.zk.clone().map(|zk| Box::new(ZkClient::new(zk)));
         self.settings = settings;
         self.log_configs = LogConfigs::default();
     }
 
+    /// The broker's id and current broker epoch.
     pub fn identity(&self) -> BrokerEpoch {
         BrokerEpoch { id: self.id, epoch: self.epoch }
     }
 
-    /// A partition's log, whether the process has it or only the disk.
+    /// All logs of this broker, whether they are open or only on disk.
     pub fn logs_mut(&mut self) -> impl Iterator<Item = &mut Log> {
         let open = self.replicas.iter_mut().map(|(_, replica)| &mut replica.log);
         open.chain(self.disk.logs.iter_mut().map(|(_, (_, log))| log))
     }
 
+    /// A partition's log, whether it is open or only on disk.
     pub fn log(&self, partition: &TopicPartition) -> Option<&Log> {
         self.replicas.get(partition).map(|r| &r.log).or_else(|| self.disk.logs.get(partition).map(|(_, log)| log))
     }
@@ -264,7 +268,7 @@ impl Broker {
         }
     }
 
-    /// A client has closed its connection, or died.
+    /// Ends the fetch and share sessions of a connection after the client closed it or died.
     pub fn on_closed(&mut self, now: Micros, connection: u64, out: &mut Effects) {
         self.fetch_sessions.remove(&connection);
         self.end_share_sessions(now, connection, out);
@@ -274,13 +278,13 @@ impl Broker {
         out.wake(at, Timer::Broker(timer));
     }
 
-    /// The requests that wait, and until when.
+    /// The deadlines of all delayed fetch and produce requests.
     fn deadlines(&self) -> impl Iterator<Item = (Micros, Ticket)> {
         let fetches = self.fetches.iter().map(|(ticket, fetch)| (fetch.deadline, *ticket));
         fetches.chain(self.produces.iter().map(|(ticket, produce)| (produce.deadline, *ticket)))
     }
 
-    /// Most requests are answered before their deadline, so all of them share one timer.
+    /// Ensures that the request timer fires by `deadline`. Most requests complete before their deadline, so they all share one timer.
     fn wake_by(&mut self, deadline: Micros, out: &mut Effects) {
         if self.requests_due.set(deadline) {
             self.wake(deadline, BrokerTimer::RequestsDue, out);

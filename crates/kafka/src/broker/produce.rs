@@ -13,18 +13,18 @@ use crate::sim::{Few, Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The state of one partition in a produce request.
+/// The status of one partition in a produce request.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Status {
     partition: TopicPartition,
     error: ErrorCode,
     base_offset: i64,
-    /// Waits until the high watermark reaches this offset.
+    /// The offset that the high watermark must reach, or `None` if the partition no longer waits.
     required: Option<i64>,
 }
 
 impl Status {
-    /// What became of an append. A refused one waits for nothing.
+    /// Creates the status from an append's result. Only a successful append with acks=all (`all`) waits for the high watermark.
     pub(super) fn new(partition: &TopicPartition, done: Result<Appended, ErrorCode>, all: bool) -> Status {
         let partition = partition.clone();
         match done {
@@ -36,16 +36,16 @@ impl Status {
     }
 }
 
-/// A produce request with acks=all, or one for markers, that waits for the high watermark.
+/// A Produce request with acks=all, or a WriteTxnMarkers request, that waits for the high watermark.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct DelayedProduce {
     pub(super) statuses: Vec<Status>,
     pub(super) deadline: Micros,
-    /// Whether it is WriteTxnMarkers.
+    /// Whether the request is WriteTxnMarkers.
     pub(super) markers: bool,
 }
 
-/// A batch that was appended, or that the log already has.
+/// The offsets of an appended batch, or of the original batch if this one was a duplicate.
 pub(super) struct Appended {
     pub(super) base_offset: i64,
     pub(super) last_offset: i64,
@@ -89,7 +89,7 @@ impl Broker {
         self.zk.is_some() || self.image.topics.get(topic).is_some_and(|known| known.id == id)
     }
 
-    /// Answers once all appends are committed, or the deadline has passed.
+    /// Responds once all appends are committed or the deadline has passed.
     pub(super) fn await_produce(&mut self, ticket: Ticket, delayed: DelayedProduce, out: &mut Effects) {
         for status in delayed.statuses.iter().filter(|s| s.required.is_some()) {
             if let Some(replica) = self.replicas.get_mut(&status.partition) {
@@ -103,8 +103,8 @@ impl Broker {
         }
     }
 
-    /// Appends a batch to a partition that this broker leads. With `all`, the ISR must have at least `min.insync.replicas` members. A `client`
-    /// has sent it, unless the broker writes it itself.
+    /// Appends a batch to a partition that this broker leads. With `all`, the ISR must have at least `min.insync.replicas` members.
+    /// `client` is the sender, or `None` if the broker writes the batch itself.
     pub(super) fn append(
         &mut self,
         partition: &TopicPartition,
@@ -154,7 +154,7 @@ impl Broker {
         Ok(Appended { base_offset, last_offset })
     }
 
-    /// Why a partition has no replica here: its directory failed, another broker hosts it, or it doesn't exist.
+    /// The error for a partition that has no local replica: its directory failed, another broker hosts it, or it doesn't exist.
     pub(super) fn missing_error(&self, partition: &TopicPartition) -> ErrorCode {
         if self.offline.contains(partition) {
             return ErrorCode::KafkaStorageError;
@@ -172,7 +172,7 @@ impl Broker {
         self.check_coordinator_appends(now, partition, out);
     }
 
-    /// Answers a produce request if all its partitions are done; otherwise it waits. Returns whether it was answered.
+    /// Responds to a produce request if all its partitions are done; otherwise keeps it delayed. Returns whether it responded.
     fn try_produce(&mut self, ticket: Ticket, mut delayed: DelayedProduce, out: &mut Effects) -> bool {
         for status in &mut delayed.statuses {
             let Some(required) = status.required else { continue };
@@ -193,7 +193,8 @@ impl Broker {
         done
     }
 
-    /// Whether an append is committed; `None` while it isn't (`Partition.checkEnoughReplicasReachOffset`).
+    /// The result of an append that needs the high watermark to reach `required`, or `None` if it must keep waiting
+    /// (`Partition.checkEnoughReplicasReachOffset`).
     pub(super) fn reached(&mut self, partition: &TopicPartition, required: i64) -> Option<Result<(), ErrorCode>> {
         let Some(replica) = self.replicas.get(partition) else { return Some(Err(self.missing_error(partition))) };
         let Some(leader) = replica.leader() else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
@@ -228,10 +229,17 @@ impl Broker {
         let mut answer = Vec::with_capacity(delayed.statuses.len());
         for status in delayed.statuses {
             let current_leader = (status.error == ErrorCode::NotLeaderOrFollower)
-                .then(|| self.image.partition(&status.partition).map(|r| LeaderIdAndEpoch { leader_id: r.leader, leader_epoch: r.leader_epoch }))
+                .then(|| {
+                    self.image.partition(&status.partition).map(|r| LeaderIdAndEpoch { leader_id: r.leader, leader_epoch: r.leader_epoch })
+                })
                 .flatten()
                 .filter(|leader| leader.leader_id >= 0);
-            answer.push(ProducedPartition { partition: status.partition, error: status.error, base_offset: status.base_offset, current_leader });
+            answer.push(ProducedPartition {
+                partition: status.partition,
+                error: status.error,
+                base_offset: status.base_offset,
+                current_leader,
+            });
         }
         out.answer(ticket, Response::Produce(answer));
     }

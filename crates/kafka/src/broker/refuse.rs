@@ -1,4 +1,4 @@
-//! Refuses requests with an error that somebody asked for, in the form that each API has (`AbstractRequest.getErrorResponse`).
+//! Builds each API's error response for an injected error (`AbstractRequest.getErrorResponse`).
 
 use super::Broker;
 use super::fetch::failed;
@@ -7,18 +7,18 @@ use crate::errors::ErrorCode;
 use crate::fault::is_called;
 use crate::group::coordinator::refusal;
 use crate::protocol::transaction::{TransactionRequest, TransactionResponse};
-use crate::protocol::{ListedOffset, ProducedPartition, FetchRequest, Request, Response, TopicMetadata};
+use crate::protocol::{FetchRequest, ListedOffset, ProducedPartition, Request, Response, TopicMetadata};
 use crate::record::TopicId;
 use crate::sim::network::Ticket;
 
 impl Broker {
-    /// Answers a request with this error, and does nothing else.
+    /// Responds to a request with `error` without processing it.
     pub fn refuse(&mut self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
         let ticket = incoming.ticket;
         out.answer(
             ticket,
             match &*incoming.request {
-                // There is no answer, so the producer can only learn it from the connection.
+                // With acks=0 there is no response, so closing the connection is the only way to signal the error.
                 Request::Produce { acks: 0, .. } => return out.hang_up(ticket, true),
                 Request::Produce { batches, .. } => {
                     Response::Produce(batches.iter().map(|(partition, _)| ProducedPartition::failed(partition.clone(), error)).collect())
@@ -48,7 +48,7 @@ impl Broker {
         );
     }
 
-    /// The session goes on, since only its partitions have the error.
+    /// Fails every partition of a fetch. The fetch session stays valid, because the errors are per partition.
     fn refuse_fetch(&mut self, ticket: Ticket, fetch: &FetchRequest, error: ErrorCode) -> Response {
         let mut session = self.fetch_sessions.remove(&ticket.connection).unwrap_or_default();
         if let Err(error) = session.update(fetch) {
@@ -60,7 +60,7 @@ impl Broker {
         Response::Fetch(answer)
     }
 
-    /// Whether a request goes on with a fetch session that has this partition, or one of this topic.
+    /// Whether the request is an incremental fetch whose session includes the partition or topic called `name`.
     pub fn goes_on_with(&self, ticket: Ticket, request: &Request, name: &str) -> bool {
         let Request::Fetch(fetch @ FetchRequest { session_epoch: 1.., .. }) = request else { return false };
         let session = self.fetch_sessions.get(&ticket.connection);

@@ -10,15 +10,15 @@ use serde::{Deserialize, Serialize};
 /// What a leader knows about a follower (ReplicaState).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FollowerState {
-    /// The offset of its last fetch, or -1.
+    /// The offset of the follower's last fetch, or -1 if unknown.
     pub log_end_offset: i64,
     pub log_start_offset: i64,
-    /// The leader's log end at its last fetch.
+    /// The leader's log end offset at the time of the follower's last fetch.
     pub last_fetch_leader_log_end_offset: i64,
     pub last_fetch_at: Micros,
-    /// When it last held every record of the leader.
+    /// When the follower last had all of the leader's records.
     pub last_caught_up_at: Micros,
-    /// The broker epoch of its last fetch, or -1.
+    /// The broker epoch in the follower's last fetch, or -1 if unknown.
     pub broker_epoch: i64,
 }
 
@@ -34,7 +34,7 @@ impl FollowerState {
         }
     }
 
-    /// Whether it holds every record of the leader, or did so within `lag_max` (Replica.isCaughtUp).
+    /// Whether the follower has all of the leader's records, or had them within the last `lag_max` (`Replica.isCaughtUp`).
     pub fn is_caught_up(&self, now: Micros, leader_end_offset: i64, lag_max: Micros) -> bool {
         self.log_end_offset == leader_end_offset || now - self.last_caught_up_at <= lag_max
     }
@@ -44,64 +44,68 @@ impl FollowerState {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PendingIsr {
     pub isr: Vec<BrokerEpoch>,
-    /// The replica that it adds; `None` if it only removes some.
+    /// The replica being added, or `None` if the change shrinks the ISR.
     pub added: Option<i32>,
-    /// The controller answered that our metadata is outdated, so the change waits for newer metadata.
+    /// Whether the controller rejected the change because the leader's metadata is outdated. The change then waits for newer metadata.
     pub awaits_metadata: bool,
     pub in_flight: bool,
 }
 
+/// The state that a replica has only while it is the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeaderState {
-    /// The log end when its epoch began.
+    /// The log end offset when the current leader epoch began.
     pub epoch_start_offset: i64,
     /// The ISR as the controller knows it.
     pub isr: Vec<i32>,
-    /// The proposed change of it.
+    /// The ISR change proposed to the controller, if any.
     pub pending: Option<PendingIsr>,
     pub followers: SortedMap<i32, FollowerState>,
 }
 
+/// Whether a replica is the leader or a follower.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Role {
-    /// This replica leads.
     Leader(LeaderState),
-    /// This replica follows a broker, or nobody (-1).
-    Follower { leader: i32 },
+    /// `leader` is the id of the broker that this replica follows, or -1 if there is no leader.
+    Follower {
+        leader: i32,
+    },
 }
 
-/// What a leader needs to know about the cluster before it counts a follower as in sync.
+/// Checks against the cluster metadata whether a follower may join the ISR.
 pub trait Eligibility {
-    /// Whether a broker is neither fenced nor in controlled shutdown, and has this epoch (-1 stands for any;
-    /// Partition.isReplicaIsrEligible).
+    /// Whether a broker is neither fenced nor in controlled shutdown, and has this epoch; -1 matches any epoch
+    /// (`Partition.isReplicaIsrEligible`).
     fn is_eligible(&self, broker: i32, broker_epoch: i64) -> bool;
 }
 
+/// A broker's local replica of a partition (`Partition`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Replica {
     pub partition: TopicPartition,
     pub topic_id: TopicId,
     pub log: Log,
-    /// As far as this replica knows; only the leader advances it.
+    /// The high watermark as known to this replica. Followers learn it from the leader.
     pub high_watermark: i64,
-    /// The assigned brokers.
+    /// The ids of the brokers assigned to the partition.
     pub replicas: Vec<i32>,
     pub leader_epoch: i32,
-    /// -1 before the first metadata.
+    /// The partition epoch, or -1 until the first metadata is applied.
     pub partition_epoch: i32,
     pub role: Role,
     /// The Produce requests that wait for the high watermark, oldest first.
     pub waiting_produces: Vec<Ticket>,
-    /// After an error, fetching pauses until then.
+    /// The end of the fetch backoff after an error.
     pub fetch_not_before: Micros,
-    /// The fetcher gave up on this partition until the metadata changes.
+    /// Whether fetching is stopped for this partition until the metadata changes.
     pub fetch_failed: bool,
-    /// Before it fetches, it asks the leader where its own latest epoch ends (KIP-101, KIP-279).
+    /// Whether the follower must ask the leader for the end offset of the follower's latest epoch before fetching (KIP-101, KIP-279).
     pub asks_epoch_end: bool,
 }
 
 impl Replica {
-    /// A replica without a role yet. Its high watermark is the checkpointed one, as far as the log reaches.
+    /// Creates a replica with no leader yet. Its high watermark is `checkpoint`, clamped to the log's offset range.
     pub fn new(partition: TopicPartition, topic_id: TopicId, log: Log, checkpoint: i64) -> Replica {
         let high_watermark = checkpoint.clamp(log.start_offset(), log.end_offset());
         Replica {
@@ -135,13 +139,13 @@ impl Replica {
         }
     }
 
-    /// The start of the first undecided transaction, or else the high watermark (UnifiedLog.lastStableOffset).
+    /// The first offset of the earliest open transaction, or the high watermark if there is none (`UnifiedLog.lastStableOffset`).
     pub fn last_stable_offset(&self) -> i64 {
         let unstable = self.log.producers.first_unstable_offset(self.high_watermark);
         unstable.map_or(self.high_watermark, |offset| offset.max(self.log.start_offset()).min(self.high_watermark))
     }
 
-    /// Makes it the leader (Partition.makeLeader). Returns whether the leader epoch is new.
+    /// Makes this replica the leader (`Partition.makeLeader`). Returns whether the leader epoch is new.
     pub fn become_leader(&mut self, now: Micros, me: i32, replicas: &[i32], isr: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
         let is_new_epoch = leader_epoch > self.leader_epoch;
         let end = self.log.end_offset();
@@ -183,7 +187,7 @@ impl Replica {
         is_new_epoch
     }
 
-    /// Makes it a follower (Partition.makeFollower). Returns whether the leader epoch is new.
+    /// Makes this replica a follower (`Partition.makeFollower`). Returns whether the leader epoch is new.
     pub fn become_follower(&mut self, leader: i32, replicas: &[i32], leader_epoch: i32, partition_epoch: i32) -> bool {
         let is_new_epoch = leader_epoch > self.leader_epoch;
         self.role = Role::Follower { leader };
@@ -218,7 +222,8 @@ impl Replica {
         (candidate > self.high_watermark).then_some(candidate)
     }
 
-    /// Takes note of a follower's fetch (Partition.updateFollowerFetchState). Returns whether the follower is assigned.
+    /// Updates a follower's state from its fetch (`Partition.updateFollowerFetchState`). Returns whether the follower is an assigned
+    /// replica.
     pub fn note_fetch(
         &mut self,
         now: Micros,
@@ -285,7 +290,7 @@ impl LeaderState {
         pending
     }
 
-    /// The size of the ISR with the replica that a pending change adds.
+    /// The size of the ISR, including the replica that a pending change adds.
     pub fn maximal_isr_len(&self) -> usize {
         self.isr.len() + usize::from(self.pending.as_ref().is_some_and(|p| p.added.is_some()))
     }

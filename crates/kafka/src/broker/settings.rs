@@ -5,11 +5,12 @@ use super::truncation::Truncation;
 use super::zk::ZkSettings;
 use crate::config::Config;
 use crate::group::config::GroupConfig;
-use crate::transaction::config::TransactionConfig;
 use crate::sim::Micros;
+use crate::transaction::config::TransactionConfig;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
+/// A broker's static configuration. Most fields are named after their property in `server.properties`.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct BrokerSettings {
     pub heartbeat_interval: Micros,
@@ -46,7 +47,7 @@ pub struct BrokerSettings {
     pub cleaner_backoff: Option<Micros>,
     /// `server.properties`.
     pub server: Rc<Config>,
-    /// What topics inherit from it.
+    /// The topic configuration defaults derived from `server.properties`.
     pub topic_defaults: Rc<Config>,
     /// Whether the high watermark waits while the ISR is smaller than `min.insync.replicas` (since 3.7).
     pub min_isr_gates_high_watermark: bool,
@@ -54,6 +55,6 @@ pub struct BrokerSettings {
     pub groups: GroupConfig,
     pub transactions: TransactionConfig,
     pub share: ShareSettings,
-    /// `None` in KRaft.
+    /// The ZooKeeper settings; `None` in KRaft mode.
     pub zk: Option<ZkSettings>,
 }

@@ -1,5 +1,5 @@
-//! A broker's part in transactions: it connects the transaction coordinator to its log, asks other coordinators whether what it is about to append
-//! belongs to a transaction (AddPartitionsToTxnManager), and has markers written (TransactionMarkerChannelManager).
+//! The broker's transaction handling: connects the transaction coordinator to its log, verifies with coordinators that appends belong to a
+//! transaction (`AddPartitionsToTxnManager`), and sends markers (`TransactionMarkerChannelManager`).
 
 use super::Broker;
 use super::coordinator::{OFFSETS_TOPIC, TRANSACTION_TOPIC, WrittenFor};
@@ -15,16 +15,16 @@ use crate::protocol::transaction::{EndMarkers, TransactionRequest, TransactionRe
 use crate::protocol::{Request, Response};
 use crate::record::coordinator::{CoordinatorRecord, ProducerIdAndEpoch};
 use crate::record::{BatchKind, Record, RecordBatch, TopicPartition};
-use crate::timer::{BrokerTimer, TransactionTimer};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use crate::timer::{BrokerTimer, TransactionTimer};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// Time before markers that weren't written are sent again. Kafka doesn't wait, but a leader is rarely back sooner.
+/// The delay before unwritten markers are retried. Kafka retries without a delay, but a leader is rarely back sooner than this.
 const MARKER_PAUSE: Micros = 50 * MILLISECOND;
 
-/// A request that waits until the transaction coordinator knows its partitions.
+/// A request that waits for the transaction coordinator to verify or add its partitions.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct Verification {
     incoming: Incoming,
@@ -37,11 +37,11 @@ struct Verification {
     since: Micros,
 }
 
-/// What waits for a transaction coordinator, or for the leaders that write its markers.
+/// Verifications that wait for a transaction coordinator, and markers that wait to be sent to leaders.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Waiting {
     asked: SortedMap<CallId, Verification>,
-    /// To be asked again.
+    /// Verifications to retry after CONCURRENT_TRANSACTIONS.
     busy: Vec<Verification>,
     markers: Vec<EndMarkers>,
     markers_timer: bool,
@@ -68,7 +68,7 @@ impl Broker {
         }
     }
 
-    /// The leader of the id's partition of `__transaction_state`. If that topic is missing, it gets created.
+    /// Returns the leader of the transactional id's `__transaction_state` partition. If the topic is missing, requests its creation.
     fn find_transaction_coordinator(&mut self, now: Micros, id: &str, out: &mut Effects) -> Option<i32> {
         let image = self.image.clone();
         let Some(topic) = image.topics.get(TRANSACTION_TOPIC) else {
@@ -216,7 +216,7 @@ impl Broker {
                 let Ok(Response::Transaction(TransactionResponse::WriteMarkers(results))) = &reply.result else {
                     return self.retry_markers(now, Some(markers.clone()), out);
                 };
-                // A newer coordinator has taken over, or the producer has gone on.
+                // A newer coordinator has taken over, or the producer has a newer epoch.
                 if results.iter().any(|(_, e)| matches!(e, ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced)) {
                     return;
                 }
@@ -268,7 +268,7 @@ impl Broker {
 
     // ---- verification
 
-    /// Has the coordinator add the partitions that a request is the first of its transaction to write to. Then the request goes on.
+    /// Asks the coordinator to verify or add the partitions that this transaction writes to for the first time, then processes the request.
     pub(super) fn verify_transaction(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let (id, producer, adds, wanted) = match &*incoming.request {
             Request::Produce { transactional_id: Some(id), adds_partitions, batches, .. } => {
@@ -324,7 +324,7 @@ impl Broker {
         let may_wait = !verification.verify_only && matches!(&*verification.incoming.request, Request::Produce { .. });
         match error {
             ErrorCode::None => self.go_on(now, verification, out),
-            // The last transaction is still ending; that takes only a moment.
+            // The previous transaction is still ending, which is brief, so retry.
             ErrorCode::ConcurrentTransactions if may_wait && now - verification.since < config.add_partitions_backoff_max => {
                 if self.transactional.busy.is_empty() {
                     self.wake_for(now + config.add_partitions_backoff, TransactionTimer::Verify, out);
@@ -341,7 +341,7 @@ impl Broker {
         self.go_on(now, verification, out);
     }
 
-    /// The coordinator has answered, so the request is carried out except for what was refused.
+    /// Processes a request after verification. Partitions that failed verification get an error.
     fn go_on(&mut self, now: Micros, verification: Verification, out: &mut Effects) {
         use ErrorCode as E;
         let Verification { incoming, mut refused, verify_only, .. } = verification;

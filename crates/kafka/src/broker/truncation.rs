@@ -1,4 +1,5 @@
-//! Where a follower truncates its log. Today the leader's fetch response says so; older ways can be chosen to see what they got wrong.
+//! Follower log truncation. In current Kafka the leader's fetch response gives the offset; older protocols can be selected to show their
+//! flaws.
 
 use super::Broker;
 use super::replica::{Replica, Role};
@@ -10,13 +11,14 @@ use crate::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
 
+/// The protocol that a follower uses to find the offset to truncate its log to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Truncation {
     /// `hw`: at the high watermark, as before 0.11.
     HighWatermark,
-    /// `kip101`: at the end of its latest leader epoch, according to the leader.
+    /// `kip101`: at the end offset of the follower's latest leader epoch, as reported by the leader.
     Kip101,
-    /// `kip279`: the same, but the leader also says which epoch its answer is about.
+    /// `kip279`: like `kip101`, but the leader's response also names the epoch that the offset belongs to.
     Kip279,
     /// `kip320`: the leader finds the divergence from the epoch in Fetch itself.
     #[default]
@@ -43,7 +45,7 @@ impl Broker {
         }
     }
 
-    /// Asks a leader where the latest epochs of its followers end; `None` if none of them needs to know.
+    /// Sends OffsetForLeaderEpoch to `leader` for the local replicas that need it. Returns `None` if none does.
     pub(super) fn ask_epoch_ends(&mut self, now: Micros, leader: i32, out: &mut Effects) -> Option<crate::effect::CallId> {
         let mut partitions = Vec::new();
         for r in self.replicas.values() {
@@ -58,7 +60,7 @@ impl Broker {
         Some(out.call(NodeId(leader), Channel::Data, request, self.settings.replica_socket_timeout))
     }
 
-    /// Truncates where the leader says that epochs end (`AbstractFetcherThread.getOffsetTruncationState`).
+    /// Truncates logs to the epoch end offsets in the leader's response (`AbstractFetcherThread.getOffsetTruncationState`).
     pub(super) fn on_epoch_ends(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let (leader, how) = (reply.from.0, self.settings.truncation);
         let Request::OffsetForLeaderEpoch { partitions: asked } = &*reply.request else { return };

@@ -1,4 +1,4 @@
-//! The admin client: it asks a broker, tries the next one if that doesn't answer, and gives up after a timeout.
+//! The admin client: sends a request to a broker, tries the next broker if there is no response, and fails after a timeout.
 
 use crate::effect::{CallId, Channel, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
@@ -6,8 +6,8 @@ use crate::protocol::group::{GroupRequest, GroupResponse, OffsetAndMetadata};
 use crate::protocol::share::ShareRequest;
 use crate::protocol::{AdminRequest, Request, Response};
 use crate::record::Topic;
-use crate::timer::{AdminTimer, Timer};
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND, SortedMap};
+use crate::timer::{AdminTimer, Timer};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -24,6 +24,7 @@ struct PendingCall {
     attempts: u32,
 }
 
+/// A simulated admin client. Each request is identified by the id that `submit` returns.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Admin {
     brokers: Vec<NodeId>,
@@ -43,7 +44,7 @@ impl Admin {
         self.brokers = brokers;
     }
 
-    /// Makes it send requests to the controller, which is a broker in ZooKeeper mode.
+    /// Routes requests to the controller, which is one of the brokers in ZooKeeper mode.
     pub fn ask_controller(&mut self) {
         self.asks_controller = true;
     }
@@ -71,12 +72,13 @@ impl Admin {
         self.calls.insert(call, id);
     }
 
-    /// The outcome of a request, once: `None` while it is under way, and an error's name if it failed.
+    /// Removes and returns the result of a request: `None` while it is pending, `Some(None)` if it succeeded, and the exception if it
+    /// failed.
     pub fn take_done(&mut self, id: u64) -> Option<Option<Exception>> {
         self.done.remove(&id)
     }
 
-    /// Sends a request. The returned number is for [`take_done`](Self::take_done).
+    /// Sends a request and returns its id, to be passed to `take_result`.
     pub fn ask(&mut self, now: Micros, request: AdminRequest, out: &mut Effects) -> u64 {
         self.next += 1;
         let id = self.next;
@@ -113,7 +115,7 @@ impl Admin {
         }
     }
 
-    /// Sends a request to the broker that another one named: a partition's leader, or a group's coordinator.
+    /// Sends the request to the broker that a lookup response named: the partition's leader or the group's coordinator.
     fn send_to_named(&mut self, now: Micros, id: u64, answer: &Response, out: &mut Effects) {
         let Some(request) = self.asked.get(&id).map(|asked| asked.request.clone()) else { return };
         let (named, request) = match (&*request, answer) {
@@ -164,7 +166,7 @@ impl Admin {
         if let Some(GroupResponse::OffsetCommit(results)) = reply.group() {
             match results.first().map_or(ErrorCode::None, |(_, error)| *error) {
                 ErrorCode::None => self.finish(id, None),
-                // One partition's error is final (`AlterConsumerGroupOffsetsHandler`).
+                // UNKNOWN_TOPIC_OR_PARTITION fails the partition and is not retried (`AlterConsumerGroupOffsetsHandler`).
                 error if error.is_retriable() && error != ErrorCode::UnknownTopicOrPartition => self.retry(now, id, out),
                 error => self.finish(id, Some(error.into())),
             }

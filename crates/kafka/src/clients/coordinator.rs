@@ -1,4 +1,4 @@
-//! Finding a group's coordinator (`CoordinatorRequestManager`).
+//! Finds the coordinator of a client's group (`CoordinatorRequestManager`).
 
 use super::metadata::{ClientConfig, ClientMetadata, backoff};
 use crate::effect::{CallId, Effects, Reply};
@@ -9,7 +9,7 @@ use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// A client's search for the coordinator of its group.
+/// The state of a client's FindCoordinator requests.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct CoordinatorSearch {
     call: Option<CallId>,
@@ -18,7 +18,7 @@ pub(super) struct CoordinatorSearch {
 }
 
 impl CoordinatorSearch {
-    /// Asks any broker, unless one is being asked. Returns when to call it again.
+    /// Sends FindCoordinator to the least loaded broker, unless a request is in flight. Returns when to poll again.
     pub(super) fn poll(
         &mut self,
         now: Micros,
@@ -43,7 +43,7 @@ impl CoordinatorSearch {
         None
     }
 
-    /// Handles the response: the coordinator, or an error that only another configuration can cure. `None` if the search goes on.
+    /// Handles a FindCoordinator response. Returns the coordinator or a non-retriable error, or `None` if the lookup continues.
     pub(super) fn on_reply(
         &mut self,
         now: Micros,

@@ -1,10 +1,10 @@
-//! The client libraries that programs outside of the simulation use, and what their own logs say.
+//! Identifies the client libraries of external programs, and the error names that appear in their logs.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
-/// A client library, as it names itself in ApiVersions (KIP-511).
+/// The name and version that a client library reports in ApiVersions (KIP-511).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Library {
     pub name: Rc<str>,
@@ -12,11 +12,12 @@ pub struct Library {
 }
 
 impl Library {
-    /// What its log calls a connection that broke before the answer came: no error code travels then. `None` if it has no name for that.
+    /// Returns the error name that the library logs when a connection breaks before the response arrives, in which case Kafka sends no
+    /// error code. `None` if no such name is known.
     pub fn broken_connection(&self) -> Option<&'static str> {
         match &*self.name {
             "apache-kafka-java" => Some("NETWORK_EXCEPTION"),
-            // What is built on librdkafka says so in its version or its name.
+            // Clients built on librdkafka can be recognized by their name or version.
             name if name == "librdkafka" || name.starts_with("confluent-kafka-") || self.version.contains("rdkafka") => Some("_TRANSPORT"),
             // `io.EOF`: franz-go calls itself `kgo`.
             "kgo" | "sarama" => Some("EOF"),
@@ -26,7 +27,7 @@ impl Library {
     }
 }
 
-/// Such as `apache-kafka-java 4.4.0`.
+/// Formats the library as in `apache-kafka-java 4.4.0`.
 impl fmt::Display for Library {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let between = if self.version.is_empty() { "" } else { " " };

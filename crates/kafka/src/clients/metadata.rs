@@ -1,4 +1,4 @@
-//! What a client knows about the cluster and its connections, and when it fetches metadata (Metadata, NetworkClient).
+//! A client's cached cluster metadata and connection states, and the rules for refreshing the metadata (Metadata, NetworkClient).
 
 use crate::config::{Config, Scope};
 use crate::effect::{CallId, Channel, Effects, Reply};
@@ -50,42 +50,43 @@ impl ClientConfig {
     }
 }
 
-/// `base`·2^`attempts`, randomised by 20 % and limited to `max` (ExponentialBackoff).
+/// Returns `base`·2^`attempts` with ±20 % jitter, capped at `max` (ExponentialBackoff).
 pub fn backoff(base: Micros, max: Micros, attempts: u32, rng: &mut Rng) -> Micros {
     let term = base.saturating_mul(1 << attempts.min(30)).min(max);
     let spread = term / 5;
     (term - spread + rng.up_to(2 * spread)).min(max)
 }
 
-/// A topic as the client knows it.
+/// A topic's entry in the client's metadata cache.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TopicView {
     pub id: TopicId,
-    /// In ascending order.
+    /// Sorted by partition number.
     pub partitions: Vec<PartitionMetadata>,
 }
 
-/// The client's side of a connection.
+/// The client's state for its connection to one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct NodeState {
     connected: bool,
     in_flight: usize,
-    /// Calls whose connection is lost but whose replies are still to come.
+    /// The number of calls on a lost connection whose replies have not been delivered yet.
     broken: usize,
     failures: u32,
     retry_at: Micros,
 }
 
-/// What a reply did to the metadata.
+/// The effect of a reply on the metadata cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MetadataEvent {
     /// The reply doesn't belong to a metadata request.
     NotMine,
     Updated,
-    /// The request failed; another one follows.
+    /// The request failed and will be retried.
     Failed,
 }
 
+/// A client's metadata cache and connection states.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ClientMetadata {
     config: ClientConfig,
@@ -137,7 +138,7 @@ impl ClientMetadata {
 
     // ---- getters
 
-    /// Increases with every change.
+    /// A counter that increases whenever the metadata is updated.
     pub fn version(&self) -> u64 {
         self.version
     }
@@ -146,7 +147,7 @@ impl ClientMetadata {
         self.topics.get_by(|known| compare_topics(known, topic))
     }
 
-    /// The error that the last response had for this topic.
+    /// The topic's error in the last metadata response.
     pub fn topic_error(&self, topic: &Topic) -> Option<ErrorCode> {
         self.errors.get(topic).copied()
     }
@@ -166,7 +167,7 @@ impl ClientMetadata {
         self.topic(topic).map(|view| view.partitions.len() as i32)
     }
 
-    /// The number of partitions over all topics, which determines the size of the client's `HashMap` of them.
+    /// The total number of cached partitions, which determines the size of the Java client's `HashMap` of partitions.
     pub fn partition_entries(&self) -> usize {
         self.topics.values().map(|view| view.partitions.len()).sum()
     }
@@ -175,42 +176,43 @@ impl ClientMetadata {
         self.racks.get(&broker.0)
     }
 
-    /// For each partition of a topic the known racks of its replicas.
+    /// Returns the known racks of the replicas of each partition of a topic.
     pub fn replica_racks(&self, topic: &Topic) -> Option<Vec<BTreeSet<Rc<str>>>> {
         let racks_of = |p: &PartitionMetadata| p.replicas.iter().filter_map(|id| self.racks.get(id).cloned()).collect();
         Some(self.topic(topic)?.partitions.iter().map(racks_of).collect())
     }
 
-    /// The topics that it wants and knows. It also remembers others for a while, which no longer count (ConsumerCoordinator.MetadataSnapshot).
+    /// Returns the cached topics that the client still tracks. Other topics may stay cached for a while and are ignored
+    /// (ConsumerCoordinator.MetadataSnapshot).
     pub fn topics(&self) -> impl Iterator<Item = (&Topic, &TopicView)> {
         self.topics.iter().filter(|(topic, _)| self.wanted.contains(*topic))
     }
 
-    /// Whether there is a connection to this node, as far as the client has noticed.
+    /// Whether the client believes that it is connected to this node.
     pub fn is_connected(&self, node: NodeId) -> bool {
         self.nodes.get(&node).is_some_and(|state| state.connected)
     }
 
-    /// How many requests to this node have no response yet.
+    /// The number of in-flight requests to this node.
     pub fn in_flight(&self, node: NodeId) -> usize {
         self.nodes.get(&node).map_or(0, |state| state.in_flight)
     }
 
-    /// When the client can send to this node: at once if connected, or else after the reconnect backoff.
+    /// The earliest time at which the client can send to this node: 0 if connected, or else the end of the reconnect backoff.
     pub fn ready_at(&self, node: NodeId) -> Micros {
         self.nodes.get(&node).map_or(0, |state| if state.connected { 0 } else { state.retry_at })
     }
 
-    // ---- the topics of interest
+    // ---- tracked topics
 
-    /// Adds a topic to those whose metadata is fetched.
+    /// Adds a topic to the set whose metadata is fetched.
     pub fn want(&mut self, topic: &Topic) {
         if self.wanted.insert(topic.clone()) {
             self.request_now();
         }
     }
 
-    /// Replaces the topics whose metadata is fetched.
+    /// Replaces the set of topics whose metadata is fetched.
     pub fn want_only(&mut self, topics: BTreeSet<Topic>) {
         let more = topics.iter().any(|topic| !self.wanted.contains(topic));
         self.wanted = topics;
@@ -245,7 +247,7 @@ impl ClientMetadata {
         out.tell(to, Channel::Data, request)
     }
 
-    /// Takes note of the reply to a [`call`](Self::call) or [`tell`](Self::tell). Must come first for each reply.
+    /// Updates the connection state for the reply to a `call` or `send_one_way`. Must be called before any other handling of the reply.
     pub fn note(&mut self, now: Micros, reply: &Reply) {
         let state = self.nodes.entry(reply.from).or_default();
         let broken = state.broken > 0 && (reply.result.is_err() || state.in_flight == 0);
@@ -264,7 +266,7 @@ impl ClientMetadata {
     fn note_lost(&mut self, now: Micros, node: NodeId, why: Broken) {
         let config = &self.config;
         let state = self.nodes.entry(node).or_default();
-        // All calls of a connection break together, and count as one failure.
+        // All calls on a connection fail together and count as one failure.
         if state.connected || state.retry_at <= now {
             state.failures = if why == Broken::Unreachable { state.failures + 1 } else { 1 };
             let doubled = config.reconnect_backoff.saturating_mul(1 << (state.failures - 1).min(20));
@@ -274,7 +276,7 @@ impl ClientMetadata {
         self.update_requested = true;
     }
 
-    /// A connection was lost. Outdated metadata may be the reason, so fresh metadata is requested (NetworkClient.handleServerDisconnect).
+    /// Handles a lost connection. Stale metadata may be the cause, so this requests an update (NetworkClient.handleServerDisconnect).
     pub fn on_lost(&mut self, now: Micros, node: NodeId, why: Broken) {
         let state = self.nodes.entry(node).or_default();
         state.broken += std::mem::take(&mut state.in_flight);
@@ -293,8 +295,8 @@ impl ClientMetadata {
         }
     }
 
-    /// The best broker for a request that any broker can answer: an idle connection, or else a busy one, one under construction, or a new
-    /// one. `None` while every broker is in its reconnect backoff (NetworkClient.leastLoadedNode).
+    /// Picks a broker for a request that any broker can handle. Prefers an idle connection, then a busy one, then one that is being
+    /// established, then a new one. Returns `None` while every broker is in its reconnect backoff (NetworkClient.leastLoadedNode).
     pub fn least_loaded(&self, now: Micros, rng: &mut Rng) -> Option<NodeId> {
         let count = self.brokers.len();
         let first = rng.below(count as u64) as usize;
@@ -305,7 +307,7 @@ impl ClientMetadata {
                 let rank = match state {
                     NodeState { connected: true, in_flight, .. } => (0, in_flight as Micros),
                     NodeState { in_flight, .. } if in_flight > 0 => (1, 0),
-                    // Prefer the one whose last attempt is the longest ago.
+                    // Among disconnected nodes, prefer the one whose backoff ended first.
                     NodeState { retry_at, .. } if retry_at <= now => (2, retry_at),
                     _ => return None,
                 };
@@ -317,7 +319,7 @@ impl ClientMetadata {
 
     // ---- fetching metadata
 
-    /// Fetches metadata when it is due, and returns when to look again.
+    /// Sends a metadata request if one is due. Returns when to poll again.
     pub fn poll(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if self.in_flight.is_some() {
             return None;
@@ -351,7 +353,7 @@ impl ClientMetadata {
         None
     }
 
-    /// Forgets brokers and topics, though not leader epochs, and starts again from the bootstrap servers (KIP-899).
+    /// Clears the cached brokers and topics, but not the leader epochs, and starts again from the bootstrap servers (KIP-899).
     fn rebootstrap(&mut self, now: Micros) {
         self.brokers = self.bootstrap.clone();
         for node in &self.brokers {
@@ -405,7 +407,7 @@ impl ClientMetadata {
         for topic in &response.topics {
             if !topic.error.is_none() {
                 self.errors.insert(topic.topic.clone(), topic.error);
-                // Missing topics are fetched again, but not invalid names.
+                // Request another update for a missing topic, but not for an invalid topic name.
                 self.update_requested |= topic.error.is_invalid_metadata();
                 continue;
             }
@@ -415,7 +417,7 @@ impl ClientMetadata {
                 let key = TopicPartition::new(&topic.topic, new.partition);
                 let last = self.epochs.get(&key).filter(|(id, _)| *id == topic.topic_id).map_or(-1, |(_, epoch)| *epoch);
                 if new.leader_epoch < last {
-                    // The responding broker is behind.
+                    // The responding broker has stale metadata.
                     let known = usize::try_from(new.partition).ok().and_then(|index| old.and_then(|old| old.partitions.get(index)));
                     match known {
                         Some(known) => *new = known.clone(),
@@ -431,7 +433,7 @@ impl ClientMetadata {
         self.topics = topics;
     }
 
-    /// Applies the leader that an error response named, if that is newer (KIP-951). Returns whether it was.
+    /// Applies the leader hint from an error response if its epoch is newer (KIP-951). Returns whether the hint was applied.
     pub fn apply_hint(&mut self, partition: &TopicPartition, leader: i32, leader_epoch: i32) -> bool {
         let Some(index) = usize::try_from(partition.partition).ok() else { return false };
         let Some(view) = self.topics.get_mut(&partition.topic) else { return false };
@@ -447,7 +449,7 @@ impl ClientMetadata {
         true
     }
 
-    /// Raises the known leader epoch, so that older metadata is ignored and newer fetched (Metadata.updateLastSeenEpochIfNewer).
+    /// Raises the last seen leader epoch, so that older metadata is ignored, and requests an update (Metadata.updateLastSeenEpochIfNewer).
     pub fn see_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(id) = self.topics.get(&partition.topic).map(|view| view.id) else { return };
         let known = self.epochs.entry(partition.clone()).or_insert((id, -1));

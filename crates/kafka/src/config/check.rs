@@ -7,21 +7,21 @@ use std::rc::Rc;
 
 use super::{ConfigKey, ConfigType, Scope, lookup};
 
-/// From the table of configurations, unless a stored world had it.
+/// A string borrowed from the configuration table, or owned if it was deserialized from a stored world.
 type Text = Cow<'static, str>;
 
-/// The valid values, beyond their type (`ConfigDef.Validator`).
+/// A constraint on a configuration's values in addition to their type (`ConfigDef.Validator`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Valid {
-    /// Anything.
+    /// Any value.
     Any,
-    /// `low` to `high`, or `also`. They are text because some are decimals.
+    /// A value from `low` to `high`, or equal to `also`. The bounds are strings because some are decimals.
     Range { low: Text, high: Option<Text>, also: Option<Text> },
-    /// Comma-separated. If the value is a list, every item must be one of these.
+    /// One of these comma-separated values. For a list, this applies to every item.
     OneOf(Text),
-    /// The same, in upper or lower case.
+    /// Like `OneOf`, but case-insensitive.
     OneOfAnyCase(Text),
-    /// Anything but an empty text.
+    /// Any non-empty string.
     NotEmpty,
     /// `*` or `partition:broker` pairs (`ThrottledReplicaListValidator`).
     Throttled,
@@ -69,7 +69,8 @@ impl Valid {
     }
 }
 
-/// Kafka describes durations by a pattern, `by_duration:PnDTnHnMn.nS` (`AutoOffsetResetStrategy`); other values stand for themselves.
+/// Whether `value` matches `valid`. `by_duration:PnDTnHnMn.nS` is a pattern for durations (`AutoOffsetResetStrategy`); other values must
+/// match exactly.
 fn is_valid(valid: &str, value: &str) -> bool {
     match valid.strip_prefix("by_duration:") {
         Some(_) => value.strip_prefix("by_duration:").is_some_and(is_duration),
@@ -77,7 +78,7 @@ fn is_valid(valid: &str, value: &str) -> bool {
     }
 }
 
-/// Whether `java.time.Duration` could parse it as a duration that isn't negative.
+/// Whether `java.time.Duration` would parse `text` as a non-negative duration.
 fn is_duration(text: &str) -> bool {
     let Some(rest) = text.strip_prefix(['P', 'p']) else { return false };
     let (days, time) = rest.split_once(['T', 't']).map_or((rest, None), |(days, time)| (days, Some(time)));
@@ -97,20 +98,20 @@ fn is_duration(text: &str) -> bool {
     rest.len() > 1 && units(days, "D") && time.is_none_or(|time| !time.is_empty() && units(time, "HMS"))
 }
 
-/// What was expected instead of a value.
+/// The requirement that an invalid configuration failed to meet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Expectation {
-    /// A name that Kafka knows, perhaps `nearest`.
+    /// A name that Kafka knows. `nearest` is the most similar known name, if any.
     Name { scope: Scope, nearest: Option<Text> },
     /// A value of this type.
     Type(ConfigType),
     /// One of the valid values.
     Valid(Valid),
-    /// What another configuration demands, in Kafka's words.
+    /// A constraint that involves other configurations, in Kafka's wording.
     Rule(Text),
 }
 
-/// Why Kafka refuses a configuration. Clients throw a `ConfigException`, clusters answer `INVALID_CONFIG`.
+/// An invalid configuration. Clients throw a `ConfigException`; clusters respond with `INVALID_CONFIG`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConfigError {
     pub name: Rc<str>,
@@ -119,11 +120,14 @@ pub struct ConfigError {
 }
 
 impl ConfigError {
-    /// The exception's class name, as answers show it.
+    /// The exception's class name, as shown in command results.
     pub const EXCEPTION: &'static str = "ConfigException";
 }
 
-/// Whether Kafka accepts a value (`ConfigDef.parseType` and the validators).
+/// Validates one configuration value (`ConfigDef.parseType` and the validators).
+///
+/// # Errors
+/// Fails if the name is unknown in `scope`, or the value has the wrong type or is not one of the valid values.
 pub fn check(scope: Scope, name: &str, value: &str) -> Result<(), ConfigError> {
     let error = |expected| Err(ConfigError { name: Rc::from(name), found: Rc::from(value), expected });
     let Some(key) = lookup(scope, name) else {
@@ -184,7 +188,9 @@ impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Found \"{}\", expected ", format!("{}={}", self.name, self.found).escape_debug())?;
         match &self.expected {
-            Expectation::Type(ConfigType::Int | ConfigType::Long) if self.name.ends_with(".ms") => f.write_str("a whole number of milliseconds"),
+            Expectation::Type(ConfigType::Int | ConfigType::Long) if self.name.ends_with(".ms") => {
+                f.write_str("a whole number of milliseconds")
+            }
             Expectation::Name { scope, .. } => write!(f, "a {} configuration", scope.noun()),
             Expectation::Type(ConfigType::Boolean) => f.write_str(r#""true" or "false""#),
             Expectation::Type(ConfigType::Int) => f.write_str("a 32-bit integer"),
@@ -197,7 +203,9 @@ impl fmt::Display for ConfigError {
             Expectation::Valid(Valid::NotEmpty) => f.write_str("a value that is not empty"),
             Expectation::Valid(Valid::Range { low, high: None, .. }) => write!(f, "at least {low}"),
             Expectation::Valid(Valid::Range { low, high: Some(high), also: None }) => write!(f, "a number from {low} to {high}"),
-            Expectation::Valid(Valid::Range { low, high: Some(high), also: Some(also) }) => write!(f, "a number from {low} to {high}, or {also}"),
+            Expectation::Valid(Valid::Range { low, high: Some(high), also: Some(also) }) => {
+                write!(f, "a number from {low} to {high}, or {also}")
+            }
             Expectation::Valid(Valid::OneOf(valid) | Valid::OneOfAnyCase(valid)) => write!(f, "one of \"{}\"", valid.replace(',', ", ")),
             Expectation::Valid(Valid::Throttled) => f.write_str(r#""*" or pairs of "partition:broker""#),
             Expectation::Rule(rule) => f.write_str(rule),

@@ -21,10 +21,10 @@ use std::sync::LazyLock;
 pub use check::{ConfigError, Expectation, Valid, check};
 pub use rules::{EffectiveProducer, check_broker, check_consumer, check_dynamic, check_group, check_producer, check_topic};
 
-/// Configurations by name, in the given order.
+/// (name, value) pairs of configurations, in the order in which they were given.
 pub type Configs = Vec<(Rc<str>, Rc<str>)>;
 
-/// What a configuration belongs to.
+/// The type of entity that a configuration applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Scope {
     /// A broker or controller (`server.properties`).
@@ -83,13 +83,13 @@ pub enum ConfigType {
 pub enum Update {
     /// When the broker restarts.
     ReadOnly,
-    /// At once, for one broker.
+    /// Immediately; can be set for one broker.
     PerBroker,
-    /// At once, for one broker or all of them.
+    /// Immediately; can be set for one broker or for all.
     ClusterWide,
 }
 
-/// Which versions of Kafka know a configuration.
+/// The Kafka versions that define a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Versions {
     All,
@@ -107,11 +107,11 @@ pub struct ConfigKey {
     /// Whether a value must be given.
     pub required: bool,
     pub valid: Valid,
-    /// Only brokers have configurations that take effect late.
+    /// When a change takes effect. Only meaningful for broker configurations.
     pub update: Update,
-    /// Whether Kafka leaves it undocumented.
+    /// Whether Kafka marks the configuration as internal (undocumented).
     pub internal: bool,
-    /// Whether this simulator uses it.
+    /// Whether the simulator acts on the configuration.
     pub simulated: bool,
     pub versions: Versions,
     /// The broker configuration that provides a topic's default.
@@ -184,7 +184,7 @@ pub fn lookup(scope: Scope, name: &str) -> Option<&'static ConfigKey> {
     TABLE.get(&scope)?.get(name)
 }
 
-/// All configurations of a scope, by name.
+/// The definitions of all configurations in a scope, sorted by name.
 pub fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
     TABLE.get(&scope).into_iter().flat_map(|configs| configs.values())
 }
@@ -206,7 +206,10 @@ impl Config {
         Config { scope, set: SortedMap::new() }
     }
 
-    /// Checks and keeps the given values; stops at the first error.
+    /// Creates a configuration from the given values.
+    ///
+    /// # Errors
+    /// Returns the error for the first unknown name or invalid value.
     pub fn new(scope: Scope, given: &Configs) -> Result<Self, ConfigError> {
         let mut config = Config::defaults(scope);
         for (name, value) in given {
@@ -253,7 +256,7 @@ impl Config {
         self.set.contains_key(name)
     }
 
-    /// The trimmed value: what is set, or else the default.
+    /// The configured value, trimmed, or the default if none is set.
     pub fn get(&self, name: &str) -> Option<&str> {
         match self.set.get(name) {
             Some(value) => Some(value.trim()),
@@ -285,7 +288,8 @@ impl Config {
         self.long(name).clamp(i32::MIN.into(), i32::MAX.into()) as i32
     }
 
-    /// A value in milliseconds as simulated time. Kafka's "never" is `Long.MAX_VALUE`: clamping leaves room to add it to an instant.
+    /// Converts a value in milliseconds to microseconds. Kafka uses `Long.MAX_VALUE` for "never", so the result is clamped to leave room
+    /// for adding it to a timestamp.
     pub fn micros(&self, name: &str) -> crate::sim::Micros {
         self.long(name).saturating_mul(crate::sim::MILLISECOND).clamp(i64::MIN / 4, i64::MAX / 4)
     }
@@ -300,7 +304,7 @@ impl Config {
         self.get(name).and_then(check::billionths).map_or(0, |value| (value / 1_000).clamp(i64::MIN.into(), i64::MAX.into()) as i64)
     }
 
-    /// The names that are set although the simulator ignores them; the user must be told.
+    /// The names that are set but that the simulator ignores, so that the user can be warned.
     pub fn not_simulated(&self) -> impl Iterator<Item = &str> {
         self.set.keys().map(|name| &**name).filter(|name| lookup(self.scope, name).is_some_and(|key| !key.simulated))
     }

@@ -20,12 +20,12 @@ pub fn distance(a: &str, b: &str) -> usize {
     last[b.len()]
 }
 
-/// The known word most similar to `word`; the first one if several are. `None` if even that takes too many edits to be a typo.
+/// The known word most similar to `word`, or the first one on a tie. Returns `None` if it differs by too many edits to be a typo.
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let word = word.to_ascii_lowercase();
     let length = word.chars().count();
     let allowed = (length / 3).max(if length > 2 { 2 } else { 1 });
-    // Lengths that differ too much rule a word out cheaply, which matters for long hostile input.
+    // Comparing lengths first rules candidates out cheaply, which matters for long, untrusted input.
     known
         .into_iter()
         .filter(|candidate| candidate.chars().count().abs_diff(length) <= allowed)

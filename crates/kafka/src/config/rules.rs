@@ -9,11 +9,11 @@ use super::{Config, ConfigError, Expectation, Update, lookup};
 pub struct EffectiveProducer {
     /// 0, 1, or -1 for `all`.
     pub acks: i16,
-    /// The default is silently dropped if `acks` or `retries` rule it out.
+    /// Whether idempotence is on. If it is only on by default, it is silently disabled when `acks` or `retries` conflict with it.
     pub idempotent: bool,
     pub retries: i32,
     pub max_in_flight: i32,
-    /// A default that is too short is raised.
+    /// `delivery.timeout.ms`. The default is raised to `linger.ms + request.timeout.ms` if it is less than that.
     pub delivery_timeout_ms: i32,
 }
 
@@ -96,7 +96,7 @@ pub fn check_topic(config: &Config) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Checks what was changed while brokers run, for one of them or for all (`DynamicBrokerConfig.validateConfigs`).
+/// Checks a dynamic configuration change for one broker or for the whole cluster (`DynamicBrokerConfig.validateConfigs`).
 pub fn check_dynamic(config: &Config, one_broker: bool) -> Result<(), ConfigError> {
     for name in config.set.keys() {
         match lookup(config.scope, name).map(|key| key.update) {
@@ -133,7 +133,7 @@ pub fn check_group(config: &Config, server: &Config) -> Result<(), ConfigError> 
 
 /// Checks a broker's configuration (`KafkaConfig.validateValues`, `GroupCoordinatorConfig`).
 pub fn check_broker(config: &Config) -> Result<(), ConfigError> {
-    // A configuration, the one it must not be less than, and the message.
+    // Each entry: a configuration, the configuration that is its lower bound, and the error message.
     const AT_LEAST: &[(&str, &str, &str)] = &[
         ("replica.lag.time.max.ms", "replica.fetch.wait.max.ms", "at least replica.fetch.wait.max.ms"),
         ("replica.socket.timeout.ms", "replica.fetch.wait.max.ms", "at least replica.fetch.wait.max.ms"),

@@ -1,4 +1,4 @@
-//! Where each request of a broker or an administrator goes (ControllerApis).
+//! Routes the requests of brokers and administrators to their handlers (`ControllerApis`).
 
 use super::{Controller, Deferred};
 use crate::effect::{Effects, Incoming};
@@ -12,7 +12,7 @@ use crate::sim::Micros;
 const PRODUCER_ID_BLOCK_SIZE: i32 = 1000;
 
 impl Controller {
-    /// Responds once everything written so far is committed.
+    /// Handles a request. The response is sent once all records written so far are committed.
     pub(super) fn on_controller_request(&mut self, now: Micros, incoming: Incoming, out: &mut Effects) {
         let answer = if self.is_active { self.decide(now, &incoming.request, out) } else { Err(ErrorCode::NotController) };
         let answer = Deferred::Answer(incoming.ticket, answer.unwrap_or_else(Response::Error));

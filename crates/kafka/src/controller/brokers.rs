@@ -8,10 +8,10 @@ use crate::java;
 use crate::metadata::MetadataRecord;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::{BrokerEpoch, BrokerRegistrationRequest, Refused, Response};
-use crate::timer::ControllerTimer;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::ControllerTimer;
 
-/// The pause between two stale brokers that are fenced.
+/// The delay between fencing one stale broker and checking for the next.
 const FENCE_AGAIN: Micros = 10 * MILLISECOND;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ enum ControlState {
 }
 
 impl Controller {
-    /// Whether the broker was heard of within the session timeout, with this epoch.
+    /// Whether the broker, with this epoch, has contacted the controller within the session timeout.
     pub fn has_valid_session(&self, now: Micros, broker: i32, epoch: i64) -> bool {
         self.contacts.get(&broker).is_some_and(|c| c.epoch == epoch && now - c.last_at <= self.settings.session_timeout)
     }
@@ -155,7 +155,7 @@ impl Controller {
     fn unfence(&mut self, broker: i32) {
         self.write(MetadataRecord::BrokerRegistrationChange { broker, fenced: false, in_controlled_shutdown: false });
         self.say(Fact::BrokerUnfenced { broker });
-        // The image already has it unfenced.
+        // The image already shows the broker as unfenced, so it needs no exception as an acceptable leader.
         self.change_partitions(|p, rules, active| partition_change::broker_unfenced(p, NO_LEADER, rules, active));
     }
 

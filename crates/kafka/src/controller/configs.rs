@@ -1,4 +1,4 @@
-//! Dynamic configurations: which are accepted, and what a change leads to (ConfigurationControlManager).
+//! Validates and applies dynamic configuration changes (`ConfigurationControlManager`).
 
 use super::Controller;
 use crate::config::{self, Config, ConfigType, Configs, Scope};
@@ -38,7 +38,7 @@ impl Controller {
     }
 }
 
-/// How facts call a resource.
+/// The name of a resource as it appears in facts.
 pub(crate) fn name_of(resource: &ConfigResource) -> Rc<str> {
     match resource {
         ConfigResource::Topic(name) | ConfigResource::Group(name) => name.clone(),
@@ -50,7 +50,7 @@ pub(crate) fn name_of(resource: &ConfigResource) -> Rc<str> {
 /// A configuration with its new value; `None` removes it.
 type NewValue = (Rc<str>, Option<Rc<str>>);
 
-/// What a request makes of each configuration that it names, if Kafka accepts that.
+/// Applies the operations of an IncrementalAlterConfigs request, and returns the validated new value of each configuration.
 pub(crate) fn new_values(
     image: &MetadataImage,
     resource: &ConfigResource,
@@ -83,7 +83,7 @@ pub(crate) fn new_values(
     Ok(values)
 }
 
-/// Adds items to a list or takes them out, starting from the default if the resource has no value.
+/// Adds items to a list value or removes them, starting from the default if the resource has no value.
 fn change_list(resource: &ConfigResource, present: Option<&Rc<str>>, name: &str, items: &str, add: bool) -> Result<Rc<str>, Refused> {
     let key = config::lookup(scope_of(resource), name).filter(|key| key.kind == ConfigType::List).ok_or(ErrorCode::InvalidConfig)?;
     let present = present.map(|value| &**value).or(key.default).unwrap_or_default();
@@ -105,7 +105,7 @@ fn scope_of(resource: &ConfigResource) -> Scope {
     }
 }
 
-/// States which configurations the simulation ignores although Kafka accepts them, so that nobody waits for an effect.
+/// Reports the configurations that Kafka accepts but the simulation ignores, so that the user doesn't expect an effect.
 pub fn say_not_simulated(scope: config::Scope, configs: &Configs, out: &mut Effects) {
     for (name, value) in configs {
         if config::lookup(scope, name).is_some_and(|key| !key.simulated) {
@@ -114,8 +114,8 @@ pub fn say_not_simulated(scope: config::Scope, configs: &Configs, out: &mut Effe
     }
 }
 
-/// Whether Kafka accepts new configurations of a resource together with its `present` ones (`ControllerConfigurationValidator`). Those of brokers
-/// are checked by a broker, which calls everything wrong with them an invalid request (`ConfigAdminManager.validateBrokerConfigChange`).
+/// Validates a resource's new configurations together with its `present` ones (`ControllerConfigurationValidator`). In Kafka a broker
+/// validates broker configurations, and reports all their errors as INVALID_REQUEST (`ConfigAdminManager.validateBrokerConfigChange`).
 pub(crate) fn check_configs(
     resource: &ConfigResource,
     present: Option<&SortedMap<Rc<str>, Rc<str>>>,

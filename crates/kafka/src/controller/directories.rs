@@ -1,4 +1,4 @@
-//! Log directories: where replicas are, and what follows when a directory fails (KIP-858).
+//! The controller's tracking of replicas' log directories, and its handling of directory failures (KIP-858).
 
 use super::partition_change::{ElectionRules, PartitionChangeBuilder};
 use super::{Controller, partition_change};
@@ -11,7 +11,7 @@ use crate::record::{DirectoryId, TopicId, TopicPartition};
 use std::rc::Rc;
 
 impl Controller {
-    /// Keeps the known directories of an assignment; for other replicas, a broker's only directory is known.
+    /// The directory of each replica: the one known from `was`, or else the broker's directory if it has only one.
     pub(super) fn directories(&self, replicas: &[i32], was: &PartitionRegistration) -> Vec<DirectoryId> {
         let of = |id: &i32| match was.directory(*id) {
             DirectoryId::UNASSIGNED => self.image.brokers.get(id).map_or(DirectoryId::UNASSIGNED, |b| b.default_directory()),
@@ -37,8 +37,8 @@ impl Controller {
         self.write(MetadataRecord::BrokerDirectories { broker, directories });
     }
 
-    /// A broker reported the directories of its replicas (ReplicationControlManager.handleAssignReplicasToDirs). As in Kafka, the builder
-    /// isn't told of eligible leader replicas, so the change also clears the ELR, and the election still goes by the previous directories.
+    /// Handles AssignReplicasToDirs (`ReplicationControlManager.handleAssignReplicasToDirs`). As in Kafka, the builder runs with ELR
+    /// disabled, so the change also clears the ELR, and the election still uses the previous directories.
     pub(super) fn assign_replicas_to_dirs(
         &mut self,
         broker: BrokerEpoch,

@@ -1,9 +1,10 @@
-//! A voter's copy of the metadata log, which survives its process (ReplicatedLog).
+//! A voter's persistent copy of the metadata log (`ReplicatedLog`).
 
 use crate::metadata::{MetadataBatch, MetadataRecord};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
+/// The batches of `__cluster_metadata` that one voter has stored.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct MetadataLog {
     batches: Vec<MetadataBatch>,

@@ -1,5 +1,5 @@
-//! A controller: a voter of the quorum that, once it leads, decides about the cluster and writes its decisions to the metadata log
-//! (QuorumController).
+//! A KRaft controller: a quorum voter that, while it is the leader, manages the cluster and writes its decisions to the metadata log
+//! (`QuorumController`).
 
 mod apis;
 mod brokers;
@@ -23,14 +23,15 @@ use crate::metadata::registration::PartitionRegistration;
 use crate::metadata::{ConfigResource, MetadataImage, MetadataRecord};
 use crate::protocol::{CreatableTopic, FetchMetadata, Response};
 use crate::record::{Topic, TopicPartition};
-use crate::timer::{ControllerTimer, Timer};
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, SortedMap};
+use crate::timer::{ControllerTimer, Timer};
 use log::MetadataLog;
 use quorum::{Quorum, QuorumRole, QuorumSettings};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
+/// A controller's static configuration.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ControllerSettings {
     pub session_timeout: Micros,
@@ -49,15 +50,15 @@ pub struct ControllerSettings {
     pub server: Rc<Config>,
 }
 
-/// What the active controller knows about a broker besides its registration (BrokerHeartbeatManager).
+/// The heartbeat state that the active controller keeps for a broker (`BrokerHeartbeatManager`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Contact {
-    /// The broker epoch of its last request.
+    /// The broker epoch in the broker's last request.
     pub epoch: i64,
     pub last_at: Micros,
-    /// How far it had read the metadata log at that time.
+    /// The metadata offset that the broker last reported.
     pub metadata_offset: i64,
-    /// The end of the metadata log when its controlled shutdown began.
+    /// The offset of the last metadata record at the time when the broker's controlled shutdown began.
     pub controlled_shutdown_offset: Option<i64>,
 }
 
@@ -68,27 +69,28 @@ struct DelayedFetch {
     fetch: FetchMetadata,
 }
 
-/// What becomes known once everything written before it is committed.
+/// A fact or response that is held back until all records written before it are committed.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum Deferred {
     Fact(Fact),
     Answer(Ticket, Response),
 }
 
+/// A KRaft controller node (`QuorumController`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Controller {
     pub id: i32,
     pub settings: ControllerSettings,
     pub running: bool,
-    /// The cluster according to its log: up to the log end if it is the active controller, or else as far as it knows to be committed.
+    /// The cluster metadata: up to the log end on the active controller, and up to the known high watermark on the others.
     pub image: Rc<MetadataImage>,
-    /// The last requests of each broker; only the active controller knows them, and only in memory.
+    /// The heartbeat state of each broker. Only the active controller has it, and only in memory.
     pub contacts: SortedMap<i32, Contact>,
     pub quorum: Quorum,
-    /// Whether it is the active controller: it leads the quorum, and everything written before its epoch is committed.
+    /// Whether this is the active controller: it leads the quorum, and all records from earlier epochs are committed.
     pub is_active: bool,
     log: MetadataLog,
-    /// The committed state, if it leads other voters.
+    /// The committed metadata. Set only while this controller leads a quorum with other voters, when `image` may be ahead of it.
     committed: Option<Rc<MetadataImage>>,
     batch: Vec<MetadataRecord>,
     delayed_fetches: Vec<DelayedFetch>,
@@ -97,8 +99,8 @@ pub struct Controller {
 }
 
 impl Controller {
-    /// A controller that has never run. Its log begins with the record that formatting writes (BootstrapMetadata): the cluster's
-    /// `min.insync.replicas`.
+    /// Creates a controller that has never run. Its log starts with the record that formatting writes (`BootstrapMetadata`), which sets the
+    /// cluster's `min.insync.replicas`.
     pub fn new(id: i32, voters: Vec<i32>, settings: ControllerSettings) -> Controller {
         let min_isr = Rc::from(settings.min_insync_replicas.to_string());
         let mut controller = Controller {
@@ -124,7 +126,7 @@ impl Controller {
         controller
     }
 
-    /// The cluster as far as this controller knows to be committed.
+    /// The metadata that this controller knows to be committed.
     pub fn committed(&self) -> &Rc<MetadataImage> {
         self.committed.as_ref().unwrap_or(&self.image)
     }
@@ -139,7 +141,7 @@ impl Controller {
         self.initialize_quorum(now, out);
     }
 
-    /// Becomes the active controller, and starts the session of every unfenced broker anew.
+    /// Becomes the active controller, and restarts the session of every unfenced broker.
     fn activate(&mut self, now: Micros, out: &mut Effects) {
         self.is_active = true;
         let epoch = self.quorum.epoch;
@@ -159,7 +161,7 @@ impl Controller {
         self.wake(now + self.settings.unclean_leader_election_interval, ControllerTimer::ElectUnclean(epoch), out);
     }
 
-    /// Stops leading the quorum. What wasn't committed is reverted, and waiting requests get NOT_CONTROLLER (QuorumController.renounce).
+    /// Stops leading the quorum. Uncommitted changes are reverted, and pending requests get NOT_CONTROLLER (`QuorumController.renounce`).
     fn renounce(&mut self, out: &mut Effects) {
         if self.quorum.role != QuorumRole::Leader {
             return;
@@ -184,7 +186,7 @@ impl Controller {
         }
     }
 
-    /// The process died; its log stays.
+    /// Kills the process. The metadata log and the persistent quorum state survive.
     pub fn crash(&mut self) {
         self.running = false;
         self.is_active = false;
@@ -206,7 +208,7 @@ impl Controller {
         self.commit(now, out);
     }
 
-    /// Creates a topic without any request.
+    /// Creates a topic directly, without a CreateTopics request.
     pub fn adopt_topic(&mut self, now: Micros, topic: &CreatableTopic, out: &mut Effects) -> Result<(), ErrorCode> {
         let created = self.create_topic(topic, out).map_err(|refused| refused.error);
         self.commit(now, out);
@@ -248,12 +250,12 @@ impl Controller {
         out.wake(at, Timer::Controller(timer));
     }
 
-    /// States a fact once everything written so far is committed.
+    /// Reports a fact once all records written so far are committed.
     fn say(&mut self, fact: Fact) {
         self.deferred.push((self.image.end_offset, Deferred::Fact(fact)));
     }
 
-    /// Writes a record. Its own image changes at once, the others when they fetch it.
+    /// Writes a record. This controller's image changes immediately; other nodes apply the record when they fetch it.
     fn write(&mut self, record: MetadataRecord) {
         let before = match &record {
             MetadataRecord::PartitionChange { partition, .. } => self.image.partition(partition).cloned(),
@@ -268,7 +270,8 @@ impl Controller {
         self.batch.push(record);
     }
 
-    /// Ends a batch of records, and releases what waited for a commit. A single voter commits whatever it writes.
+    /// Appends the current batch to the log, and releases the facts and responses that are now committed. With a single voter, every write
+    /// commits immediately.
     fn commit(&mut self, now: Micros, out: &mut Effects) {
         let wrote = !self.batch.is_empty();
         if wrote {
@@ -282,7 +285,7 @@ impl Controller {
         }
     }
 
-    /// Advances the high watermark to what a majority of voters holds.
+    /// Advances the high watermark to the offset that a majority of voters has reached.
     fn advance_high_watermark(&mut self, now: Micros, out: &mut Effects) {
         if self.quorum.role == QuorumRole::Leader
             && let Some(offset) = self.quorum.next_high_watermark(&self.log)
@@ -314,7 +317,7 @@ impl Controller {
 
     fn say_deferred(&mut self, out: &mut Effects) {
         let committed = self.quorum.high_watermark;
-        // Another voter hasn't written anything, so its responses needn't wait.
+        // A voter that is not the leader hasn't written anything, so its responses needn't wait.
         let ready = if self.quorum.role == QuorumRole::Leader {
             self.deferred.partition_point(|(offset, _)| *offset <= committed)
         } else {
@@ -339,7 +342,7 @@ impl Controller {
                 unclean,
             });
         }
-        // As they are assigned: the first one alive would lead next.
+        // Sort the ISR in assignment order, in which the first live replica would be the next leader.
         let in_order = |ids: &[i32]| {
             let mut ids = ids.to_vec();
             ids.sort_by_cached_key(|id| (after.replicas.iter().position(|replica| replica == id).unwrap_or(usize::MAX), *id));
@@ -351,7 +354,7 @@ impl Controller {
         }
     }
 
-    /// The value for this topic, or else the cluster's dynamic default.
+    /// A topic's configuration value, falling back to the cluster's dynamic default.
     fn topic_value(&self, topic: &Topic, name: &str) -> Option<&Rc<str>> {
         let cluster = || self.image.configs.get(&ConfigResource::Broker(None)).and_then(|c| c.get(name));
         self.image.topic_config(topic, name).or_else(cluster)

@@ -1,12 +1,12 @@
-//! Changes to a partition: its leader, its ISR and its eligible leader replicas, and the events behind them (PartitionChangeBuilder,
-//! ReplicationControlManager).
+//! Computes changes to a partition's leader, ISR and eligible leader replicas (ELR) in response to cluster events
+//! (`PartitionChangeBuilder`, `ReplicationControlManager`).
 
 use super::reassignment;
 use crate::errors::ErrorCode;
 use crate::java;
 use crate::metadata::registration::{LeaderRecoveryState, NO_LEADER, PartitionChange, PartitionRegistration};
 
-/// Who may become the leader (PartitionChangeBuilder.Election).
+/// Determines which replicas may become the leader (`PartitionChangeBuilder.Election`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Election {
     /// The preferred replica, if possible.
@@ -17,21 +17,21 @@ pub enum Election {
     Unclean,
 }
 
-/// The configuration that decides about a topic's leaders.
+/// The configuration that governs a topic's leader elections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectionRules {
     /// Whether eligible leader replicas are in use (`eligible.leader.replicas.version`).
     pub elr_enabled: bool,
-    /// Whether a smaller ISR needs a new leader epoch, as it does with metadata versions before 3.6-IV0.
+    /// Whether shrinking the ISR increments the leader epoch, as it does with metadata versions before 3.6-IV0.
     pub bump_leader_epoch_on_isr_shrink: bool,
-    /// Whether a reassignment waits for the replicas that stay as well, as it did up to 4.1 (KAFKA-19975).
+    /// Whether a reassignment also waits for the retained replicas to be in sync, as it did up to 4.1 (KAFKA-19975).
     pub reassignment_awaits_all: bool,
     pub unclean_leader_election_enable: bool,
     pub min_insync_replicas: i32,
 }
 
 impl ElectionRules {
-    /// The election for events that aren't about a specific one.
+    /// The default election type, for events that don't request a specific one.
     pub fn election(&self) -> Election {
         if self.unclean_leader_election_enable { Election::Unclean } else { Election::Online }
     }
@@ -46,13 +46,14 @@ impl ElectionRules {
 /// then set what they want to change.
 pub struct PartitionChangeBuilder<'a> {
     pub partition: &'a PartitionRegistration,
-    /// The replicas that can lead: the active ones, with exceptions for some events.
+    /// Whether a replica may be elected. Normally true for active brokers; some events make exceptions.
     pub acceptable_leader: &'a dyn Fn(i32) -> bool,
     /// The effective `min.insync.replicas`.
     pub min_isr: usize,
     pub election: Election,
     pub elr_enabled: bool,
-    /// Whether the last known leader can be elected once ISR and ELR are empty. Otherwise its field holds the last known ELR.
+    /// Whether the last known leader can be elected once ISR and ELR are empty. If false, `last_known_elr` holds the last known ELR instead
+    /// of that leader.
     pub use_last_known_leader: bool,
     pub bump_leader_epoch_on_isr_shrink: bool,
     pub reassignment_awaits_all: bool,
@@ -316,7 +317,7 @@ pub fn broker_unfenced(
     PartitionChangeBuilder::new(partition, rules, &acceptable).build()
 }
 
-/// The leader changes the ISR, as [`check_alter_partition`] allowed. This may complete a reassignment.
+/// Applies a leader's ISR change that [`check_alter_partition`] has accepted. This may complete a reassignment.
 pub fn alter_partition(
     partition: &PartitionRegistration,
     new_isr: &[i32],
@@ -333,7 +334,7 @@ pub fn alter_partition(
 /// A leader's AlterPartition request for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IsrProposal<'a> {
-    /// The broker that sent it.
+    /// The broker that sent the request.
     pub sender: i32,
     pub leader_epoch: i32,
     pub partition_epoch: i32,
@@ -341,7 +342,7 @@ pub struct IsrProposal<'a> {
     pub recovery_state: LeaderRecoveryState,
 }
 
-/// Whether an AlterPartition request is valid (ReplicationControlManager.validateAlterPartitionData). `eligible` tells whether a broker is
+/// Validates an AlterPartition request (`ReplicationControlManager.validateAlterPartitionData`). `eligible` returns whether a broker is
 /// active and has the epoch that the leader expects.
 pub fn check_alter_partition(
     partition: &PartitionRegistration,
@@ -374,7 +375,7 @@ pub fn check_alter_partition(
     Ok(())
 }
 
-/// An administrator requested an election (ReplicationControlManager.electLeader).
+/// Runs an election that an administrator or a periodic task requested (`ReplicationControlManager.electLeader`).
 pub fn elect_leader(
     partition: &PartitionRegistration,
     election: Election,

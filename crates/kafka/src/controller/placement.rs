@@ -1,5 +1,4 @@
-//! Where the replicas of new partitions go: the striped placement of KRaft, the one of ZooKeeper clusters, and the checks of a manual
-//! assignment.
+//! Replica placement for new partitions: KRaft's striped placement, the placement of ZooKeeper mode, and validation of manual assignments.
 
 use crate::errors::ErrorCode;
 use crate::java;
@@ -20,7 +19,7 @@ impl Chance for Rng {
     }
 }
 
-/// Why a placement was refused: the error, and what is wrong.
+/// The error code and message of a rejected placement.
 pub type ApiError = (ErrorCode, String);
 
 /// A broker that can get replicas: it is registered, and not in the middle of a controlled shutdown.
@@ -32,7 +31,7 @@ pub struct UsableBroker {
     pub fenced: bool,
 }
 
-/// Goes through the brokers in a circle, from an offset that moves with every epoch.
+/// Iterates over brokers round-robin, from a start offset that advances with every epoch.
 #[derive(Clone, Debug, Default)]
 struct BrokerList {
     brokers: Vec<i32>,
@@ -90,9 +89,9 @@ fn shuffle<T>(items: &mut [T], chance: &mut dyn Chance) {
 /// Spreads the partitions of one topic over racks and brokers (StripedReplicaPlacer).
 #[derive(Clone, Debug)]
 pub struct StripedReplicaPlacer {
-    /// In the iteration order of Java's `HashMap`, which decides the order of random numbers.
+    /// The racks in the iteration order of Java's `HashMap`, which determines the order in which random numbers are drawn.
     racks: Vec<Rack>,
-    /// Indices of `racks`, by name until they are shuffled.
+    /// Indices into `racks`, sorted by rack name until the first shuffle.
     stripes: Vec<usize>,
     brokers: usize,
     unfenced: usize,
@@ -101,7 +100,7 @@ pub struct StripedReplicaPlacer {
 }
 
 impl StripedReplicaPlacer {
-    /// Draws a random start for each rack's fenced and unfenced brokers, if there are any, then for the first rack.
+    /// Draws a random start offset for each rack's non-empty lists of fenced and unfenced brokers, then draws the first rack.
     pub fn new(brokers: &[UsableBroker], chance: &mut dyn Chance) -> Self {
         let mut by_name: SortedMap<Option<Rc<str>>, Rack> = SortedMap::new();
         for broker in brokers {
@@ -122,7 +121,7 @@ impl StripedReplicaPlacer {
         StripedReplicaPlacer { racks, stripes, brokers: brokers.len(), unfenced, epoch: 0, offset }
     }
 
-    /// The order in which [`StripedReplicaPlacer::new`] draws for these racks.
+    /// The order in which [`StripedReplicaPlacer::new`] draws random numbers for these racks.
     pub fn draw_order(names: impl IntoIterator<Item = Option<Rc<str>>>) -> Vec<Option<Rc<str>>> {
         let hashed = names.into_iter().map(|name| (name.as_deref().map_or(0, java::string_hash), name));
         java::hash_map_order(hashed, java::DEFAULT_CAPACITY)
@@ -216,8 +215,7 @@ pub fn check_manual_assignment(assignment: &SortedMap<i32, Vec<i32>>, registered
     Ok(())
 }
 
-/// Checks the replicas of one partition in a manual assignment; `size` is the number that the other partitions have, if it has to be the
-/// same.
+/// Checks the replicas of one partition in a manual assignment. `size` is the required number of replicas, if any.
 pub fn check_manual_replicas(replicas: &[i32], size: Option<usize>, registered: &dyn Fn(i32) -> bool) -> Result<(), ApiError> {
     if replicas.is_empty() {
         return Err(invalid("The manual partition assignment includes an empty replica list.".to_string()));
@@ -244,12 +242,12 @@ fn invalid(found: String) -> ApiError {
     (ErrorCode::InvalidReplicaAssignment, found)
 }
 
-/// Where the placement of ZooKeeper clusters starts.
+/// The starting position for [`place_legacy`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LegacyStart {
     /// The index of the broker that gets the first replica of partition 0.
     pub index: u32,
-    /// How far the followers are shifted.
+    /// The initial offset of the followers from the first replica.
     pub shift: u32,
     /// The number of the first partition.
     pub partition: u32,
@@ -317,7 +315,7 @@ pub fn place_legacy(
     Ok(placed)
 }
 
-/// Takes one broker from each rack in turn; racks by name, brokers by id.
+/// Orders brokers by taking one from each rack in turn. Racks are sorted by name, and brokers by id.
 fn rack_alternated(brokers: &[(i32, Option<Rc<str>>)]) -> Vec<(i32, Option<Rc<str>>)> {
     let mut by_rack: SortedMap<&Option<Rc<str>>, BTreeSet<i32>> = SortedMap::new();
     for (id, rack) in brokers {

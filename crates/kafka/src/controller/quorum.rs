@@ -7,7 +7,7 @@ use crate::sim::Micros;
 use crate::sim::rng::Rng;
 use serde::{Deserialize, Serialize};
 
-/// `controller.quorum.*`.
+/// The `controller.quorum.*` settings.
 #[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
 pub struct QuorumSettings {
     pub election_timeout: Micros,
@@ -20,20 +20,20 @@ pub struct QuorumSettings {
 /// The state of a voter (EpochState).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum QuorumRole {
-    /// It knows no leader; it may have voted.
+    /// The voter knows of no leader. It may have voted.
     Unattached,
     Follower,
-    /// It asks whether it would win an election, without a new epoch (KIP-996).
+    /// The voter runs a pre-vote to check whether it would win an election, without starting a new epoch (KIP-996).
     Prospective,
-    /// It asks for votes.
+    /// The voter is requesting votes.
     Candidate,
     Leader,
-    /// It was the leader in this epoch, and won't be again.
+    /// The voter was the leader in this epoch and has stepped down.
     Resigned,
 }
 
 impl QuorumRole {
-    /// Kafka's name for it.
+    /// The state's name in Kafka.
     pub const fn name(self) -> &'static str {
         match self {
             QuorumRole::Unattached => "unattached",
@@ -50,31 +50,33 @@ impl QuorumRole {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct VoterProgress {
     pub id: i32,
-    /// The end of its log at its last fetch, or -1.
+    /// The voter's log end offset at its last fetch, or -1 if unknown.
     pub end_offset: i64,
-    /// 0 if it hasn't fetched in this epoch.
+    /// The time of the voter's last fetch, or 0 if it hasn't fetched in this epoch.
     pub last_fetch_at: Micros,
-    /// Whether it has fetched since the last time that a majority had.
+    /// Whether the voter has fetched since the leader last counted a majority of fetches.
     counted: bool,
 }
 
+/// One voter's Raft state (`QuorumState`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Quorum {
     id: i32,
     /// All voters, including this one, in ascending order.
     pub voters: Vec<i32>,
-    /// Persistent.
+    /// The current epoch. Survives a restart.
     pub epoch: i32,
-    /// The candidate that it voted for in this epoch. Persistent.
+    /// The candidate that this voter voted for in this epoch. Survives a restart.
     pub voted: Option<i32>,
-    /// The leader in this epoch, as far as it knows. Persistent.
+    /// The leader of this epoch, if known. Survives a restart.
     pub leader: Option<i32>,
     pub role: QuorumRole,
-    /// The end of what it knows to be committed.
+    /// The offset below which this voter knows all records to be committed.
     pub high_watermark: i64,
-    /// The other voters, while it leads.
+    /// The progress of the other voters, while this voter is the leader.
     pub others: Vec<VoterProgress>,
-    /// When the election, the leader's silence or the followers' silence has lasted too long.
+    /// When the current role's timeout expires: the election timeout, the follower's fetch timeout, or the leader's timeout for fetches
+    /// from a majority.
     pub(super) deadline: Micros,
     /// When the pending timer fires.
     pub(super) timer_at: Option<Micros>,
@@ -83,7 +85,7 @@ pub struct Quorum {
     pub(super) epoch_start: i64,
     pub(super) has_fetched: bool,
     pub(super) fetch_call: Option<CallId>,
-    /// Whether it leaves as soon as the others know of its resignation.
+    /// Whether the process exits as soon as the other voters know of its resignation.
     pub(super) stopping: bool,
 }
 
@@ -109,7 +111,7 @@ impl Quorum {
         }
     }
 
-    /// Whether it is the only voter.
+    /// Whether the quorum has only this voter.
     pub fn is_alone(&self) -> bool {
         self.voters.len() < 2
     }
@@ -118,7 +120,7 @@ impl Quorum {
         voters * 2 > self.voters.len()
     }
 
-    /// The leader as it tells others.
+    /// The current epoch and leader, as this voter reports them in responses.
     pub fn known_leader(&self) -> QuorumLeader {
         QuorumLeader { epoch: self.epoch, leader: self.leader }
     }
@@ -133,7 +135,7 @@ impl Quorum {
         settings.election_timeout + rng.up_to(settings.election_timeout)
     }
 
-    /// Whether it grants a vote (EpochState.canGrantVote).
+    /// Whether this voter can grant a vote to `candidate` (`EpochState.canGrantVote`).
     pub(super) fn can_grant_vote(&self, candidate: i32, is_up_to_date: bool, pre_vote: bool) -> bool {
         match self.role {
             QuorumRole::Leader => false,
@@ -148,8 +150,8 @@ impl Quorum {
         }
     }
 
-    /// The leader's next high watermark: what a majority holds, once that includes a record of its own epoch
-    /// (LeaderState.maybeUpdateHighWatermark).
+    /// The leader's next high watermark: the offset that a majority has reached, once it covers a record of the leader's own epoch
+    /// (`LeaderState.maybeUpdateHighWatermark`).
     pub(super) fn next_high_watermark(&self, log: &MetadataLog) -> Option<i64> {
         let mut ends = vec![log.end_offset()];
         ends.extend(self.others.iter().map(|o| o.end_offset));
@@ -158,7 +160,8 @@ impl Quorum {
         (offset > self.epoch_start && offset > self.high_watermark).then_some(offset)
     }
 
-    /// Takes note of a voter's fetch (LeaderState.updateReplicaState). Returns whether a majority has now fetched again.
+    /// Records a voter's fetch (`LeaderState.updateReplicaState`). Returns true if a majority has fetched since the last time this returned
+    /// true.
     pub(super) fn note_fetch(&mut self, now: Micros, voter: i32, offset: i64) -> bool {
         let Some(other) = self.others.iter_mut().find(|o| o.id == voter) else { return false };
         other.end_offset = other.end_offset.max(offset);
@@ -174,7 +177,7 @@ impl Quorum {
         true
     }
 
-    /// The process died: only the persistent state is left. The high watermark stays, since committed records remain committed.
+    /// Discards all but the persistent state after a crash. The high watermark is kept, since committed records remain committed.
     pub(super) fn crash(&mut self) {
         let mut cold = Quorum::new(self.id, std::mem::take(&mut self.voters));
         (cold.epoch, cold.voted, cold.leader) = (self.epoch, self.voted, self.leader);

@@ -1,4 +1,4 @@
-//! How voters elect a leader and replicate its log (KafkaRaftClient).
+//! The Raft protocol: voters elect a leader and replicate its log (`KafkaRaftClient`).
 
 use super::quorum::{Quorum, QuorumRole};
 use super::{Controller, DelayedFetch};
@@ -7,20 +7,20 @@ use crate::errors::ErrorCode;
 use crate::fact::Fact;
 use crate::metadata::MetadataRecord;
 use crate::protocol::{FetchMetadata, FetchedMetadata, QuorumLeader, Request, Response};
-use crate::timer::ControllerTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
+use crate::timer::ControllerTimer;
 use std::rc::Rc;
 
 /// How long the leader may delay a fetch (KafkaRaftClient.MAX_FETCH_WAIT_MS).
 const FETCH_MAX_WAIT: Micros = 500 * MILLISECOND;
-/// How long a leader that shuts down waits for the others to learn of it (KafkaRaftManager.shutdown).
+/// How long a leader that shuts down waits for the other voters to learn of its resignation (`KafkaRaftManager.shutdown`).
 const SHUTDOWN_LIMIT: Micros = 5 * SECOND;
 
 impl Controller {
     // ---- start and stop
 
-    /// Continues with the persistent state (QuorumState.initialize).
+    /// Resumes from the persistent quorum state (`QuorumState.initialize`).
     pub(super) fn initialize_quorum(&mut self, now: Micros, out: &mut Effects) {
         if self.quorum.is_alone() {
             self.quorum.epoch += 1;
@@ -37,7 +37,7 @@ impl Controller {
         }
     }
 
-    /// Stops the process; a leader first tells the other voters.
+    /// Stops the process. A leader first sends EndQuorumEpoch to the other voters.
     pub fn stop(&mut self, now: Micros, out: &mut Effects) {
         if !self.running {
             return;
@@ -64,7 +64,7 @@ impl Controller {
         self.reset_deadline(now, timeout, out);
     }
 
-    /// Makes sure that a timer fires at the deadline. An earlier one will do, since it sets the next.
+    /// Ensures that a timer fires by the deadline. An earlier timer suffices, because it sets the next one when it fires.
     fn arm_quorum_timer(&mut self, out: &mut Effects) {
         let deadline = self.quorum.deadline;
         if self.quorum.timer_at.is_none_or(|at| deadline < at) {
@@ -139,7 +139,7 @@ impl Controller {
         }
     }
 
-    /// Too few voters would vote for it: it follows its leader again or, if it knows none, waits.
+    /// Ends a failed pre-vote: the voter follows its leader again, or becomes unattached if it knows none.
     fn end_pre_vote(&mut self, now: Micros, out: &mut Effects) {
         if self.quorum.leader.is_some_and(|l| l != self.id) {
             self.follow(now, self.quorum.known_leader(), out);
@@ -161,7 +161,7 @@ impl Controller {
         } else {
             self.committed = Some(self.image.clone());
         }
-        // Its log may end with uncommitted records of earlier leaders, which it now adopts.
+        // The log may end with uncommitted records of earlier leaders; the new leader applies them.
         let image = Rc::make_mut(&mut self.image);
         for batch in self.log.batches(image.end_offset, self.log.end_offset()) {
             for record in &*batch.records {
@@ -169,7 +169,7 @@ impl Controller {
             }
         }
         if self.quorum.is_alone() {
-            // A single voter has nobody to wait for.
+            // A single voter needn't wait for replication.
             self.quorum.high_watermark = self.log.end_offset();
             self.activate(now, out);
         } else {
@@ -205,7 +205,7 @@ impl Controller {
         self.fetch(out);
     }
 
-    /// Reacts to a newer epoch, or to the leader of the present one (KafkaRaftClient.maybeTransition).
+    /// Changes role on learning of a newer epoch, or of the current epoch's leader (`KafkaRaftClient.maybeTransition`).
     fn maybe_transition(&mut self, now: Micros, heard: QuorumLeader, out: &mut Effects) {
         let newer = heard.epoch > self.quorum.epoch;
         let news = heard.epoch == self.quorum.epoch && self.quorum.leader.is_none() && heard.leader.is_some_and(|l| l != self.id);
@@ -277,8 +277,8 @@ impl Controller {
         true
     }
 
-    /// How long a voter waits before it starts an election: the best successor not at all, the others longer and longer
-    /// (KafkaRaftClient.strictExponentialElectionBackoffMs).
+    /// How long a voter waits before it starts an election: zero for the first successor, and exponentially longer for later ones
+    /// (`KafkaRaftClient.strictExponentialElectionBackoffMs`).
     fn election_backoff(&self, place: Option<usize>, successors: usize) -> Micros {
         let max = self.settings.quorum.election_backoff_max;
         match place {
@@ -289,7 +289,7 @@ impl Controller {
         }
     }
 
-    /// Refuses requests of earlier epochs.
+    /// The error for a request from an earlier epoch or during shutdown; otherwise `ErrorCode::None`.
     fn fence(&self, epoch: i32) -> ErrorCode {
         if epoch < self.quorum.epoch {
             ErrorCode::FencedLeaderEpoch
@@ -360,7 +360,7 @@ impl Controller {
         }
     }
 
-    /// Voters get the log up to its end; brokers get only what is committed, since they can't apply more.
+    /// Responds to a fetch. Voters get records up to the log end; brokers get only committed records, since they can't apply others.
     fn answer_fetch(&self, delayed: &DelayedFetch, diverging: Option<(i32, i64)>, out: &mut Effects) {
         let fetch = &delayed.fetch;
         let is_voter = self.quorum.voters.contains(&fetch.replica);
@@ -415,7 +415,7 @@ impl Controller {
                 }
             }
             (Request::Vote { epoch, pre_vote, .. }, Err(_)) => {
-                // Voters that didn't answer are asked again while the election lasts.
+                // Retry a failed Vote request while the election is still running.
                 let role = if *pre_vote { QuorumRole::Prospective } else { QuorumRole::Candidate };
                 if *epoch == self.quorum.epoch && self.quorum.role == role && now < self.quorum.deadline {
                     out.call(reply.from, Channel::Control, (*reply.request).clone(), self.settings.quorum.request_timeout);

@@ -1,10 +1,10 @@
-//! Moves a partition to other brokers: start, completion and cancellation.
+//! Partition reassignment in KRaft mode: start, completion and cancellation.
 
 use super::partition_change::{ElectionRules, PartitionChangeBuilder};
 use crate::errors::ErrorCode;
 use crate::metadata::registration::{PartitionChange, PartitionRegistration};
 
-/// A reassignment that is complete.
+/// A partition's replicas and ISR after a reassignment has completed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CompletedReassignment {
     pub replicas: Vec<i32>,
@@ -15,9 +15,11 @@ fn minus(a: &[i32], b: &[i32]) -> Vec<i32> {
     a.iter().copied().filter(|id| !b.contains(id)).collect()
 }
 
-/// Completes a reassignment once the added replicas are in the ISR. Those that stay are awaited as well if there will be fewer replicas than
-/// before, or with `awaits_all` (PartitionReassignmentReplicas.maybeCompleteReassignment). A reassignment that replaces another and adds nothing
-/// keeps the list of what the other added: if it removes one of those, it never ends.
+/// Completes a reassignment once the added replicas are in the ISR (`PartitionReassignmentReplicas.maybeCompleteReassignment`). The
+/// retained replicas must be in the ISR too if the number of replicas decreases, or with `awaits_all`.
+///
+/// A reassignment that replaces another and adds no replicas inherits the other's `adding` list. If it removes one of those replicas, it
+/// never completes.
 pub fn complete(removing: &[i32], adding: &[i32], replicas: &[i32], target_isr: &[i32], awaits_all: bool) -> Option<CompletedReassignment> {
     if removing.is_empty() && adding.is_empty() {
         return None;
@@ -32,8 +34,8 @@ pub fn complete(removing: &[i32], adding: &[i32], replicas: &[i32], target_isr: 
     (!nothing_left && is_complete).then_some(done)
 }
 
-/// Starts to move a partition. It has both target and former replicas until the reassignment is complete, which it is at once if only their
-/// order changes.
+/// Starts a reassignment. Until it completes, the partition has both the target and the former replicas. If only the replica order changes,
+/// it completes immediately.
 pub fn start(
     partition: &PartitionRegistration,
     target: &[i32],

@@ -17,13 +17,14 @@ use std::rc::Rc;
 /// How many partitions a request may add.
 const MAX_NEW_PARTITIONS: i32 = 10_000;
 
-/// The topic whose metrics could be taken for those of a new one: they have `_` for each `.` (`Topic.hasCollisionChars`).
+/// Finds an existing topic whose metric names would collide with those of `new`, because metric names replace `.` with `_`
+/// (`Topic.hasCollisionChars`).
 fn collision<'a>(new: &Topic, mut topics: impl Iterator<Item = &'a Topic>) -> Option<&'a Topic> {
     let unified = |topic: &Topic| topic.replace('.', "_");
     topics.find(|topic| new.contains(['.', '_']) && unified(topic) == unified(new))
 }
 
-/// What is wrong with the name of a topic (`Topic.detectInvalidTopic`).
+/// Builds the error for an invalid topic name (`Topic.detectInvalidTopic`).
 fn invalid_name(name: &str) -> Refused {
     let reason = match name {
         "" => "the empty string is not allowed".to_owned(),
@@ -84,7 +85,7 @@ impl Controller {
         let replication_factor = registrations.first().map_or(0, |r| r.replicas.len() as i32);
         let id = TopicId(self.image.end_offset as u32);
         self.write(MetadataRecord::Topic { topic: topic.topic.clone(), id });
-        // Nobody chose the configuration of an internal topic.
+        // The user did not choose an internal topic's configuration, so don't warn about it.
         if !is_internal(&topic.topic) {
             say_not_simulated(config::Scope::Topic, &topic.configs, out);
         }
@@ -106,7 +107,7 @@ impl Controller {
 
     /// Chooses the replicas of new partitions.
     fn place(&self, partitions: i32, replication_factor: i32, out: &mut Effects) -> Result<Vec<Vec<i32>>, Refused> {
-        // Once fenced, a stopped broker counts again (BrokerHeartbeatManager.touch).
+        // A broker in controlled shutdown becomes usable again once it is fenced (`BrokerHeartbeatManager.touch`).
         let usable = self.image.brokers.iter().filter(|(_, b)| b.fenced || !b.in_controlled_shutdown);
         let brokers: Vec<_> = usable.map(|(id, b)| UsableBroker { id: *id, rack: b.rack.clone(), fenced: b.fenced }).collect();
         let mut placer = StripedReplicaPlacer::new(&brokers, out.rng);
@@ -114,7 +115,7 @@ impl Controller {
         (0..partitions).map(|_| placer.place(replication_factor, out.rng).map_err(refused)).collect()
     }
 
-    /// The first state of new partitions: all active replicas are in sync, and the first of them leads.
+    /// The initial state of new partitions: all active replicas are in sync, and the first of them is the leader.
     fn registrations(&self, assignments: &[Vec<i32>], manual: bool) -> Result<Vec<PartitionRegistration>, Refused> {
         let nobody = if manual { ErrorCode::InvalidReplicaAssignment } else { ErrorCode::InvalidReplicationFactor };
         let registration = |replicas: &Vec<i32>| {

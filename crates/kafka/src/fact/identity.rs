@@ -11,10 +11,19 @@ impl Fact {
         // Every field is listed, so that a new one does not compile until it is classified here.
         match &mut fact {
             Fact::RecordSent { record, partition: _, key: _, choice: _ } => record.number = 0,
-            Fact::RecordAcknowledged { record, partition: _, offset, sent_at } => { record.number = 0; *offset = offset.map(|_| 0); *sent_at = 0; }
+            Fact::RecordAcknowledged { record, partition: _, offset, sent_at } => {
+                record.number = 0;
+                *offset = offset.map(|_| 0);
+                *sent_at = 0;
+            }
             Fact::BatchSent { partition: _, records } => *records = 0,
-            Fact::BatchAcknowledged { partition: _, base_offset, last_offset, leader_epoch, acks, transaction: _ } => (*base_offset, *last_offset, *leader_epoch, *acks) = (0, 0, 0, 0),
-            Fact::RecordFailed { record, partition: _, error: _, sent_at } => { record.number = 0; *sent_at = 0; }
+            Fact::BatchAcknowledged { partition: _, base_offset, last_offset, leader_epoch, acks, transaction: _ } => {
+                (*base_offset, *last_offset, *leader_epoch, *acks) = (0, 0, 0, 0)
+            }
+            Fact::RecordFailed { record, partition: _, error: _, sent_at } => {
+                record.number = 0;
+                *sent_at = 0;
+            }
             Fact::BatchRetried { partition: _, records, error: _ } => *records = 0,
             Fact::ProducerIdAssigned { producer_id, epoch } => (*producer_id, *epoch) = (0, 0),
             Fact::RecordsRead { partition: _, first_offset, last_offset, records } => (*first_offset, *last_offset, *records) = (0, 0, 0),
@@ -24,12 +33,18 @@ impl Fact {
             Fact::TargetAssigned { group: _, epoch, assignor: _ } => *epoch = 0,
             Fact::RebalanceStarted { group: _, generation } => *generation = 0,
             Fact::GroupStable { group: _, generation, protocol: _, members: _ } => *generation = 0,
-            Fact::RecordsShared { group: _, partition: _, first_offset, last_offset, member: _, change: _ } => (*first_offset, *last_offset) = (0, 0),
-            Fact::Appended { partition: _, base_offset, last_offset, leader_epoch, records, client: _ } => (*base_offset, *last_offset, *leader_epoch, *records) = (0, 0, 0, Rc::default()),
+            Fact::RecordsShared { group: _, partition: _, first_offset, last_offset, member: _, change: _ } => {
+                (*first_offset, *last_offset) = (0, 0)
+            }
+            Fact::Appended { partition: _, base_offset, last_offset, leader_epoch, records, client: _ } => {
+                (*base_offset, *last_offset, *leader_epoch, *records) = (0, 0, 0, Rc::default())
+            }
             Fact::MarkerAppended { partition: _, offset, leader_epoch, commit: _ } => (*offset, *leader_epoch) = (0, 0),
             Fact::DuplicateFound { partition: _, base_offset } => *base_offset = 0,
             Fact::Replicated { partition: _, base_offset, last_offset } => (*base_offset, *last_offset) = (0, 0),
-            Fact::FetchIgnored { partition: _, base_offset, last_offset, from, leads: _ } => (*base_offset, *last_offset, *from) = (0, 0, 0),
+            Fact::FetchIgnored { partition: _, base_offset, last_offset, from, leads: _ } => {
+                (*base_offset, *last_offset, *from) = (0, 0, 0)
+            }
             Fact::HighWatermarkAdvanced { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::HighWatermarkLearned { partition: _, from, to } => (*from, *to) = (0, 0),
             Fact::BecameLeader { partition: _, leader_epoch, start_offset } => (*leader_epoch, *start_offset) = (0, 0),
@@ -47,7 +62,59 @@ impl Fact {
             Fact::ControllerResigned { broker: _, epoch } => *epoch = 0,
             Fact::LeaderElected { partition: _, from: _, to: _, leader_epoch, unclean: _ } => *leader_epoch = 0,
             Fact::DataLost { partition: _, from, to } => (*from, *to) = (0, 0),
-            Fact::RequestFailed { request: _, partition: _, error: _ } | Fact::TransactionBegun { id: _ } | Fact::TransactionFailed { id: _, error: _, fatal: _ } | Fact::PartitionsRevoked { group: _, partitions: _ } | Fact::PollingStopped | Fact::PollingResumed | Fact::PollOverdue { group: _ } | Fact::ConsumerFailed { error: _ } | Fact::MemberJoined { group: _, member: _ } | Fact::MemberLeft { group: _, member: _, expired: _ } | Fact::MemberAway { group: _, member: _ } | Fact::RebalanceOverdue { group: _, member: _ } | Fact::ProtocolChanged { group: _, protocol: _ } | Fact::GroupEmpty { group: _ } | Fact::OffsetsCommitted { group: _, offsets: _ } | Fact::TransactionExtended { id: _, partitions: _, began: _ } | Fact::TransactionDecided { id: _, commit: _, by: _ } | Fact::TransactionCompleted { id: _, commit: _ } | Fact::ProduceRefused { partition: _, error: _ } | Fact::ReplicaFailed { partition: _ } | Fact::IsrProposed { partition: _, from: _, to: _ } | Fact::BrokerRunning { broker: _ } | Fact::RegistrationTimedOut { broker: _ } | Fact::MetadataTruncated { from: _, to: _ } | Fact::RegistrationRefused { broker: _, error: _ } | Fact::DirectoriesOffline { broker: _, directories: _ } | Fact::BrokerUnfenced { broker: _ } | Fact::ShutdownStarted { broker: _ } | Fact::BrokerNodeExists { broker: _ } | Fact::BrokerUnregistered { broker: _ } | Fact::IsrChanged { partition: _, from: _, to: _ } | Fact::TopicCreated { topic: _, partitions: _, replication_factor: _ } | Fact::TopicDeleted { topic: _ } | Fact::PartitionsAdded { topic: _, from: _, to: _ } | Fact::ConfigChanged { resource: _, name: _, value: _ } | Fact::ConfigNotSimulated { name: _, value: _ } | Fact::AdminRefused { request: _, error: _, config: _ } | Fact::Started | Fact::Killed | Fact::Stopped | Fact::Connected | Fact::Disconnected | Fact::PowerLost | Fact::DiskLost | Fact::DirectoryFailed { broker: _, directory: _ } | Fact::DiskSlowed { latency: _ } | Fact::Paused | Fact::Resumed | Fact::LinkCut { from: _, to: _, both_ways: _ } | Fact::LinkSlowed { from: _, to: _, latency: _ } | Fact::LinkHealed { from: _, to: _ } | Fact::ConnectionLost { to: _, why: _ } | Fact::FaultInjected { api: _, client: _, fault: _ } => {}
+            Fact::RequestFailed { request: _, partition: _, error: _ }
+            | Fact::TransactionBegun { id: _ }
+            | Fact::TransactionFailed { id: _, error: _, fatal: _ }
+            | Fact::PartitionsRevoked { group: _, partitions: _ }
+            | Fact::PollingStopped
+            | Fact::PollingResumed
+            | Fact::PollOverdue { group: _ }
+            | Fact::ConsumerFailed { error: _ }
+            | Fact::MemberJoined { group: _, member: _ }
+            | Fact::MemberLeft { group: _, member: _, expired: _ }
+            | Fact::MemberAway { group: _, member: _ }
+            | Fact::RebalanceOverdue { group: _, member: _ }
+            | Fact::ProtocolChanged { group: _, protocol: _ }
+            | Fact::GroupEmpty { group: _ }
+            | Fact::OffsetsCommitted { group: _, offsets: _ }
+            | Fact::TransactionExtended { id: _, partitions: _, began: _ }
+            | Fact::TransactionDecided { id: _, commit: _, by: _ }
+            | Fact::TransactionCompleted { id: _, commit: _ }
+            | Fact::ProduceRefused { partition: _, error: _ }
+            | Fact::ReplicaFailed { partition: _ }
+            | Fact::IsrProposed { partition: _, from: _, to: _ }
+            | Fact::BrokerRunning { broker: _ }
+            | Fact::RegistrationTimedOut { broker: _ }
+            | Fact::MetadataTruncated { from: _, to: _ }
+            | Fact::RegistrationRefused { broker: _, error: _ }
+            | Fact::DirectoriesOffline { broker: _, directories: _ }
+            | Fact::BrokerUnfenced { broker: _ }
+            | Fact::ShutdownStarted { broker: _ }
+            | Fact::BrokerNodeExists { broker: _ }
+            | Fact::BrokerUnregistered { broker: _ }
+            | Fact::IsrChanged { partition: _, from: _, to: _ }
+            | Fact::TopicCreated { topic: _, partitions: _, replication_factor: _ }
+            | Fact::TopicDeleted { topic: _ }
+            | Fact::PartitionsAdded { topic: _, from: _, to: _ }
+            | Fact::ConfigChanged { resource: _, name: _, value: _ }
+            | Fact::ConfigNotSimulated { name: _, value: _ }
+            | Fact::AdminRefused { request: _, error: _, config: _ }
+            | Fact::Started
+            | Fact::Killed
+            | Fact::Stopped
+            | Fact::Connected
+            | Fact::Disconnected
+            | Fact::PowerLost
+            | Fact::DiskLost
+            | Fact::DirectoryFailed { broker: _, directory: _ }
+            | Fact::DiskSlowed { latency: _ }
+            | Fact::Paused
+            | Fact::Resumed
+            | Fact::LinkCut { from: _, to: _, both_ways: _ }
+            | Fact::LinkSlowed { from: _, to: _, latency: _ }
+            | Fact::LinkHealed { from: _, to: _ }
+            | Fact::ConnectionLost { to: _, why: _ }
+            | Fact::FaultInjected { api: _, client: _, fault: _ } => {}
         }
         fact
     }

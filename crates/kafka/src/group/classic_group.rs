@@ -1,4 +1,4 @@
-//! A group of the classic protocol: its members, its state, and what follows from them (ClassicGroup).
+//! The members and state of a group that uses the classic protocol (ClassicGroup).
 
 use super::effects::{Context, Purpose};
 use super::state::{GroupState, MemberDescription, RebalanceProgress, Session};
@@ -9,46 +9,48 @@ use crate::protocol::group::JoinedMember;
 use crate::protocol::subscription::{CONSUMER, Subscription, decode_assignment};
 use crate::record::Topic;
 use crate::record::coordinator::{CoordinatorRecord, GroupMetadata, Opaque, StoredMember};
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
+use crate::timer::GroupTimer;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+/// A member of a classic group.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Member {
     pub(super) handle: u32,
     pub client_id: Rc<str>,
-    /// Only static members have one.
+    /// The `group.instance.id` of a static member.
     pub instance_id: Option<Rc<str>>,
     pub(super) session_timeout_ms: i32,
     pub(super) rebalance_timeout_ms: i32,
-    /// The assignors, the preferred one first, each with the member's subscription.
+    /// The supported assignors in order of preference, each with the member's encoded subscription.
     pub(super) protocols: Vec<(Rc<str>, Opaque)>,
-    /// What the leader has assigned, for the member to read.
+    /// The member's encoded assignment, as computed by the group leader.
     pub assignment: Opaque,
     pub(super) session: Session,
-    /// It hasn't got a response to its first JoinGroup yet.
+    /// Whether the member is still waiting for the response to its first JoinGroup.
     pub(super) is_new: bool,
-    /// Its delayed JoinGroup.
+    /// The member's JoinGroup request, while its response is delayed.
     pub(super) awaiting_join: Option<Ticket>,
-    /// Its delayed SyncGroup.
+    /// The member's SyncGroup request, while its response is delayed.
     pub(super) awaiting_sync: Option<Ticket>,
 }
 
 impl Member {
-    /// What it told the group's leader with this assignor.
+    /// Returns the encoded subscription that the member sent for this assignor.
     pub fn subscription(&self, protocol: &str) -> Option<&Opaque> {
         self.protocols.iter().find(|(name, _)| **name == *protocol).map(|(_, subscription)| subscription)
     }
 }
 
+/// A group that uses the classic JoinGroup/SyncGroup protocol.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ClassicGroup {
     pub(super) id: Rc<str>,
     pub(super) handle: u32,
-    /// Its partition of `__consumer_offsets`.
+    /// The group's partition of `__consumer_offsets`.
     pub(super) partition: i32,
     pub(super) state: GroupState,
     /// Whether the group was empty before the current rebalance.
@@ -56,7 +58,7 @@ pub struct ClassicGroup {
     pub(super) generation: i32,
     /// `consumer` for a consumer group; `None` if the group never had members.
     pub(super) protocol_type: Option<Rc<str>>,
-    /// The assignor.
+    /// The name of the selected assignor.
     pub(super) protocol: Option<Rc<str>>,
     pub(super) leader: Option<Rc<str>>,
     pub(super) members: SortedMap<Rc<str>, Member>,
@@ -65,9 +67,9 @@ pub struct ClassicGroup {
     /// Member ids handed out with MEMBER_ID_REQUIRED, each with its handle.
     pub(super) pending_members: SortedMap<Rc<str>, (u32, Session)>,
     pub(super) pending_sync: BTreeSet<Rc<str>>,
-    /// A member joined during the initial delay.
+    /// Whether a member joined during the current initial rebalance delay.
     pub(super) new_member_added: bool,
-    /// The current initial delay and how much longer it may become, in milliseconds.
+    /// The current initial rebalance delay and the time by which it can still be extended, in milliseconds.
     pub(super) initial_delay: Option<(i64, i64)>,
     pub(super) join_stamp: u32,
     pub(super) join_deadline: Option<Micros>,
@@ -105,7 +107,7 @@ impl ClassicGroup {
         self.protocol_type.as_ref()
     }
 
-    /// The assignor.
+    /// The name of the selected assignor.
     pub fn protocol(&self) -> Option<&Rc<str>> {
         self.protocol.as_ref()
     }
@@ -119,7 +121,8 @@ impl ClassicGroup {
         self.protocol_type.as_deref() == Some(CONSUMER)
     }
 
-    /// The topics that members read; `None` if only they know (ClassicGroup.computeSubscribedTopics).
+    /// Returns the topics that the members subscribe to, or `None` if the coordinator cannot decode the subscriptions
+    /// (ClassicGroup.computeSubscribedTopics).
     pub(super) fn subscribed_topics(&self) -> Option<BTreeSet<Topic>> {
         let topics = |member: &Member| {
             let subscription = member.subscription(self.protocol.as_deref()?)?;
@@ -205,8 +208,8 @@ impl ClassicGroup {
             && protocols.iter().any(|(name, _)| self.members.values().all(|member| member.protocols.iter().any(|(known, _)| known == name)))
     }
 
-    /// The assignor of the next generation: every member votes for the first it names that all support, and most votes win
-    /// (ClassicGroup.selectProtocol).
+    /// Selects the assignor for the next generation. Each member votes for its first choice among those that all members support, and the
+    /// one with the most votes wins (ClassicGroup.selectProtocol).
     pub(super) fn select_protocol(&self) -> Option<Rc<str>> {
         let mut votes: Vec<(Rc<str>, usize)> = Vec::new();
         for id in self.ids_in_hash_order() {
@@ -224,7 +227,7 @@ impl ClassicGroup {
             .find(|name| votes.iter().any(|(voted, count)| voted == name && *count == most))
     }
 
-    /// The members as the group's leader gets them for the assignment.
+    /// Returns the member list for the group leader's JoinGroup response.
     pub(super) fn joined_members(&self) -> Vec<JoinedMember> {
         let Some(protocol) = &self.protocol else { return Vec::new() };
         self.members
@@ -264,7 +267,8 @@ impl ClassicGroup {
         Some(member)
     }
 
-    /// Replaces a leader that didn't rejoin by a member that did. Returns false if nobody joined (ClassicGroup.maybeElectNewJoinedLeader).
+    /// Replaces a leader that didn't rejoin with a member that did. Returns `false` if no member has rejoined
+    /// (ClassicGroup.maybeElectNewJoinedLeader).
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let Some(leader) = &self.leader else { return false };
         let joined = |id: &Rc<str>| self.members.get(id).is_some_and(|member| member.awaiting_join.is_some());

@@ -42,22 +42,23 @@ impl Default for GroupConfig {
     }
 }
 
-/// What applies to groups with the consumer protocol (`group.consumer.*`). Groups can have some of it for themselves.
+/// The settings for groups that use the consumer protocol (`group.consumer.*`). A group can override some of them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConsumerGroupConfig {
     /// `group.consumer.session.timeout.ms`.
     pub session_timeout_ms: i32,
     /// `group.consumer.heartbeat.interval.ms`.
     pub heartbeat_interval_ms: i32,
-    /// `group.consumer.assignment.interval.ms`: how long a target assignment stands at least (KIP-1263, since 4.3).
+    /// `group.consumer.assignment.interval.ms`: the minimum time between two target assignments (KIP-1263, since 4.3).
     pub assignment_interval_ms: i64,
-    /// Whether a commit with an older member epoch counts for partitions that the member had by then (KIP-1251, since 4.3).
+    /// Whether a commit with an older member epoch is accepted for partitions that the member already owned in that epoch (KIP-1251, since
+    /// 4.3).
     pub has_assignment_epochs: bool,
     /// `group.consumer.assignors`; the first is the default.
     pub assignors: Vec<ServerAssignor>,
     /// `group.consumer.max.size`.
     pub max_size: i32,
-    /// `group.consumer.migration.policy`: whether a classic group can take in members of the consumer protocol.
+    /// `group.consumer.migration.policy`: whether a classic group is upgraded when a member joins with the consumer protocol.
     pub can_upgrade: bool,
     /// Whether a group goes back to the classic protocol once only classic members are left.
     pub can_downgrade: bool,

@@ -1,6 +1,6 @@
 //! The state of a group with the consumer protocol (KIP-848): members, target assignment and epochs (ConsumerGroup).
 //!
-//! Every change is a record. A coordinator applies it when it writes it, and a new one when it reads the log.
+//! Every change is a record. The coordinator applies each record as it writes it, and a new coordinator replays them from the log.
 
 use super::assignor::{GroupSpec, MemberSpec, ServerAssignor, SubscribedTopic};
 use super::effects::Context;
@@ -13,16 +13,17 @@ use crate::sim::{Micros, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The member epoch of a static member that is away (LEAVE_GROUP_STATIC_MEMBER_EPOCH).
+/// The member epoch of a static member that has left temporarily.
 pub(super) const AWAY: i32 = -2;
 
+/// A member of a consumer protocol group. During a migration it may itself still use the classic protocol.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ConsumerMember {
     pub(super) handle: u32,
     pub(super) metadata: Rc<MemberMetadata>,
     pub(super) current: CurrentAssignment,
     pub(super) session: Session,
-    /// By when it must have given up its partitions, or as a classic member have joined or synced.
+    /// The deadline for revoking partitions or, for a classic member, for its next JoinGroup or SyncGroup.
     pub(super) rebalance_by: Option<Micros>,
 }
 
@@ -35,7 +36,7 @@ impl ConsumerMember {
         &self.current
     }
 
-    /// What it told with its preferred assignor, if it still uses the classic protocol.
+    /// Returns the encoded subscription for the member's preferred assignor, if the member still uses the classic protocol.
     pub(super) fn subscription(&self) -> Option<&Opaque> {
         self.metadata.classic.as_ref()?.protocols.first().map(|(_, subscription)| subscription)
     }
@@ -45,15 +46,16 @@ impl ConsumerMember {
     }
 }
 
+/// A group that uses the consumer protocol (KIP-848).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ConsumerGroup {
     pub(super) id: Rc<str>,
     pub(super) handle: u32,
-    /// Its partition of `__consumer_offsets`.
+    /// The group's partition of `__consumer_offsets`.
     pub(super) partition: i32,
-    /// Grows with every change of members, subscriptions or partitions.
+    /// The group epoch, which increases whenever members, subscriptions or partition counts change.
     pub(super) epoch: i32,
-    /// The subscribed topics that exist, with their partitions as of that epoch.
+    /// The partition count of each existing subscribed topic, as of the group epoch.
     pub(super) topics: SortedMap<Topic, i32>,
     /// The group epoch that the target assignment belongs to.
     pub(super) target_epoch: i32,
@@ -91,7 +93,7 @@ impl ConsumerGroup {
         &self.members
     }
 
-    /// What a member is to have in the end.
+    /// Returns a member's target assignment.
     pub fn target_of(&self, member: &str) -> &[TopicPartition] {
         self.target.get(member).map(Vec::as_slice).unwrap_or_default()
     }
@@ -143,7 +145,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// The records that bring forth this group, without its offsets (ConsumerGroup.createConsumerGroupRecords).
+    /// Returns the records that recreate this group, excluding its offsets (ConsumerGroup.createConsumerGroupRecords).
     pub(super) fn to_records(&self) -> Vec<ConsumerGroupRecord> {
         let mut records: Vec<_> =
             self.members.iter().map(|(id, member)| ConsumerGroupRecord::Member(id.clone(), Some(member.metadata.clone()))).collect();
@@ -174,12 +176,12 @@ impl ConsumerGroup {
         self.members.iter().find(|(_, member)| member.metadata.instance_id.as_deref() == Some(instance))
     }
 
-    /// Whether a member has this partition, or still has to give it up.
+    /// Whether any member owns this partition or has yet to revoke it.
     pub(super) fn is_taken(&self, partition: &TopicPartition) -> bool {
         self.members.values().any(|m| m.current.assigned.contains_key(partition) || m.current.revoking.contains_key(partition))
     }
 
-    /// The topics that exist among those that members subscribe to, with their partitions.
+    /// Returns the partition count of each subscribed topic that exists.
     pub(super) fn subscribed_topics(&self, image: &MetadataImage) -> SortedMap<Topic, i32> {
         let names = self.members.values().flat_map(|member| &member.metadata.topics);
         names.filter_map(|name| Some((name.clone(), image.topics.get(name)?.partitions.len() as i32))).collect()
@@ -200,7 +202,7 @@ impl ConsumerGroup {
         self.preferred_assignor().unwrap_or_else(|| cx.map_or("", ServerAssignor::name).into())
     }
 
-    /// What the assignor gets to see.
+    /// Builds the input for the assignor.
     pub(super) fn spec(&self) -> GroupSpec {
         let topics = self.topics.iter().enumerate();
         let topics =
@@ -235,7 +237,7 @@ impl ConsumerGroup {
         })
     }
 
-    /// Members still own what they have to give up.
+    /// Describes the members. Partitions that are pending revocation still count as assigned.
     pub(super) fn describe_members(&self) -> Vec<MemberDescription> {
         let describe = |(id, member): (&Rc<str>, &ConsumerMember)| {
             let mut assignment: Vec<_> = member.current.assigned.keys().chain(member.current.revoking.keys()).cloned().collect();

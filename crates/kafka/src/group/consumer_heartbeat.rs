@@ -1,5 +1,5 @@
-//! ConsumerGroupHeartbeat, the one request of the consumer protocol: it joins, reports, acknowledges and leaves
-//! (GroupMetadataManager.consumerGroupHeartbeat).
+//! Handles ConsumerGroupHeartbeat, the single request with which a consumer protocol member joins, reports its state, acknowledges
+//! assignments and leaves (GroupMetadataManager.consumerGroupHeartbeat).
 
 use super::assignor::ServerAssignor;
 use super::classic_group::ClassicGroup;
@@ -15,9 +15,9 @@ use crate::metadata::{ConfigResource, MetadataImage};
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupResponse};
 use crate::record::TopicPartition;
 use crate::record::coordinator::{ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, MemberMetadata, MemberState, Owned};
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::GroupTimer;
 use std::rc::Rc;
 
 /// The member epoch of a member that joins.
@@ -30,10 +30,10 @@ pub(super) fn heartbeat_error(error: ErrorCode) -> GroupResponse {
     GroupResponse::ConsumerGroupHeartbeat { error, epoch: -1, heartbeat_interval_ms: 0, assignment: None }
 }
 
-/// What a request changes in a group, and what the group was before.
+/// The records that one request writes for a group, and the group's state before the request.
 pub(super) struct Change {
     pub(super) records: Vec<CoordinatorRecord>,
-    /// To go back to if the records can't be written.
+    /// The previous group, which is restored if the records can't be written.
     former: Option<Box<Kind>>,
     state: GroupState,
     target_epoch: i32,
@@ -44,12 +44,12 @@ impl Change {
         Change { records: Vec::new(), former: None, state, target_epoch }
     }
 
-    /// Keeps the group as it is before its first change.
+    /// Saves a copy of the group for rollback, unless one is already saved.
     pub(super) fn keep(&mut self, group: impl FnOnce() -> Kind) {
         self.former.get_or_insert_with(|| Box::new(group()));
     }
 
-    /// Writes what has changed, and answers once that is committed.
+    /// Appends the records and responds once they are committed. Responds immediately if there are no records.
     pub(super) fn write(self, partition: i32, group: &Rc<str>, answer: Answer, cx: &mut Context) {
         if !self.records.is_empty() {
             cx.append(partition, group, self.records, Purpose::ConsumerGroup { answer, former: self.former });
@@ -59,7 +59,7 @@ impl Change {
     }
 }
 
-/// The response that waits for a change.
+/// The response to send when a change is committed, if a request is waiting for it.
 pub(super) type Answer = Option<(Ticket, GroupResponse)>;
 
 impl ConsumerGroup {
@@ -67,14 +67,14 @@ impl ConsumerGroup {
         Change::new(self.state(), self.target_epoch)
     }
 
-    /// Applies a record, which [`ConsumerGroup::end_change`] will write.
+    /// Applies a record to the group and adds it to `change`, for [`ConsumerGroup::end_change`] to write.
     pub(super) fn change(&mut self, record: ConsumerGroupRecord, change: &mut Change, cx: &mut Context) {
         change.keep(|| Kind::Consumer(self.clone()));
         self.apply(&record, cx);
         change.records.push(CoordinatorRecord::ConsumerGroup { group: self.id.clone(), record });
     }
 
-    /// Writes what has changed, and answers once that is committed.
+    /// Emits the facts for a change, appends its records, and responds once they are committed.
     pub(super) fn end_change(&mut self, change: Change, answer: Answer, cx: &mut Context) {
         self.report(&change, cx);
         change.write(self.partition, &self.id, answer, cx);
@@ -98,7 +98,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Handles a heartbeat with which a member joins or goes on.
+    /// Handles a heartbeat from a member that is joining or staying in the group.
     pub(super) fn heartbeat(
         &mut self,
         ticket: Ticket,
@@ -117,7 +117,7 @@ impl ConsumerGroup {
         let known = self.members.get(id).map(|member| &*member.metadata);
         let metadata = MemberMetadata {
             client_id: heartbeat.client_id.clone(),
-            // franz-go leaves it out when nothing has changed.
+            // franz-go omits the instance id when it has not changed.
             instance_id: heartbeat.instance_id.clone().or(known.and_then(|m| m.instance_id.clone())),
             rebalance_timeout_ms: heartbeat.rebalance_timeout_ms.or(known.map(|m| m.rebalance_timeout_ms)).unwrap_or(-1),
             topics: heartbeat.topics.clone().or(known.map(|m| m.topics.clone())).unwrap_or_default(),
@@ -139,7 +139,7 @@ impl ConsumerGroup {
         self.end_change(change, Some((ticket, response)), cx);
     }
 
-    /// Whether the member may send this heartbeat. A static member that comes back takes the place of its former self.
+    /// Validates the member id and epoch of a heartbeat. A returning static member replaces the previous member with its instance id.
     fn admit(
         &mut self,
         heartbeat: &ConsumerGroupHeartbeat,
@@ -174,7 +174,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Gives all that a static member had to its new incarnation (GroupMetadataManager.replaceMember).
+    /// Moves a static member's metadata and assignments to its new member id (GroupMetadataManager.replaceMember).
     pub(super) fn replace_member(&mut self, instance: &str, new: &Rc<str>, change: &mut Change, cx: &mut Context) {
         let Some((old, member)) = self.static_member(instance) else { return };
         let (old, metadata) = (old.clone(), member.metadata.clone());
@@ -192,7 +192,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Takes in what a member says of itself, assigns anew if that is due, and brings the member a step nearer to its target.
+    /// Updates a member's metadata, computes a new target assignment if one is due, and runs one reconciliation step for the member.
     #[expect(clippy::too_many_arguments, reason = "both protocols share these steps")]
     pub(super) fn update_member(
         &mut self,
@@ -295,7 +295,8 @@ impl ConsumerGroup {
         }
     }
 
-    /// Handles a heartbeat with which a member leaves, for good or for a while (GroupMetadataManager.consumerGroupLeave).
+    /// Handles a heartbeat with which a member leaves permanently or, if static, temporarily (GroupMetadataManager.consumerGroupLeave).
+    /// Returns the classic group if the group was downgraded.
     pub(super) fn leave(&mut self, ticket: Ticket, heartbeat: &ConsumerGroupHeartbeat, cx: &mut Context) -> Option<ClassicGroup> {
         let id = &heartbeat.member_id;
         let found = match &heartbeat.instance_id {
@@ -315,7 +316,7 @@ impl ConsumerGroup {
         if heartbeat.epoch == LEAVING {
             return self.remove_members(std::slice::from_ref(id), false, Some((ticket, response)), cx);
         }
-        // Its partitions stay reserved until it is back or its session ends.
+        // The static member's partitions stay reserved until it returns or its session expires.
         let assigned: Owned = member.current.assigned.keys().map(|partition| (partition.clone(), 0)).collect();
         let previous_epoch = member.current.epoch;
         let away = CurrentAssignment { epoch: AWAY, previous_epoch, state: member.current.state, assigned, revoking: Owned::new() };
@@ -326,8 +327,8 @@ impl ConsumerGroup {
         None
     }
 
-    /// Removes members. What they had is assigned anew at somebody's next heartbeat (GroupMetadataManager.consumerGroupFenceMembers).
-    /// If only classic members stay, returns the classic group as which they go on.
+    /// Removes members. Their partitions are reassigned on the next heartbeat from any member
+    /// (GroupMetadataManager.consumerGroupFenceMembers). If only classic members remain, returns the downgraded classic group.
     pub(super) fn remove_members(&mut self, ids: &[Rc<str>], expired: bool, answer: Answer, cx: &mut Context) -> Option<ClassicGroup> {
         let mut change = self.begin_change();
         for member in ids.iter().filter_map(|id| self.members.get(id)) {
@@ -349,7 +350,7 @@ impl ConsumerGroup {
         None
     }
 
-    /// A member's session, or its time to give up partitions, may be over.
+    /// Removes a member whose session or rebalance timeout has expired. Returns the classic group if that downgrades the group.
     pub(super) fn on_timer(&mut self, timer: GroupTimer, cx: &mut Context) -> Option<ClassicGroup> {
         let (GroupTimer::Session { member: handle, .. } | GroupTimer::Rebalance { member: handle, .. }) = timer else { return None };
         let (id, member) = self.members.iter_mut().find(|(_, member)| member.handle == handle)?;
@@ -367,8 +368,8 @@ impl ConsumerGroup {
         self.remove_members(&[id], true, None, cx)
     }
 
-    /// Whether a commit is valid: of the present epoch or, since 4.3, of one in which the member had the partitions already
-    /// (ConsumerGroup.validateOffsetCommit).
+    /// Validates an offset commit. It must carry the member's current epoch or, since 4.3, an older epoch in which the member already owned
+    /// the partitions (ConsumerGroup.validateOffsetCommit).
     pub(super) fn validate_commit(
         &self,
         epoch: i32,
@@ -377,7 +378,7 @@ impl ConsumerGroup {
         partitions: &[&TopicPartition],
         cx: &Context,
     ) -> ErrorCode {
-        // Producers need not say for whom they commit.
+        // A transactional commit may omit the member id.
         let is_anonymous = transactional && member_id.is_empty();
         if epoch < 0 && (is_anonymous || self.members.is_empty()) {
             return ErrorCode::None;
@@ -396,7 +397,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Whether a member may ask for committed offsets; administrators may always.
+    /// Validates the member id and epoch of an OffsetFetch. Requests without a member, as from admin clients, are always allowed.
     pub(super) fn validate_offset_fetch(&self, member: Option<&(Rc<str>, i32)>) -> ErrorCode {
         let Some((id, epoch)) = member else { return ErrorCode::None };
         match self.members.get(id) {
@@ -406,7 +407,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// After a change of coordinators every session begins anew.
+    /// Restarts all session and rebalance timeouts after a new coordinator has loaded the group.
     pub(super) fn restart_sessions(&mut self, cx: &mut Context) {
         let Some(config) = cx.config.consumer.clone() else { return };
         let ids: Vec<Rc<str>> = self.members.keys().cloned().collect();
@@ -428,14 +429,14 @@ impl ConsumerMember {
     }
 }
 
-/// Whether the heartbeat's epoch is the member's own, or the one before if the last response may have been lost.
+/// Accepts a join, the member's current epoch, or its previous epoch if the last response may have been lost.
 fn check_epoch(current: &CurrentAssignment, heartbeat: &ConsumerGroupHeartbeat) -> Result<(), ErrorCode> {
     let is_subset = || heartbeat.owned.as_ref().is_some_and(|owned| owned.iter().all(|partition| current.assigned.contains_key(partition)));
     let is_late = heartbeat.epoch < current.epoch && heartbeat.epoch == current.previous_epoch && is_subset();
     if heartbeat.epoch == JOINING || heartbeat.epoch == current.epoch || is_late { Ok(()) } else { Err(ErrorCode::FencedMemberEpoch) }
 }
 
-/// The configuration with what is set for this group alone.
+/// Applies the group's own configuration overrides to `config`.
 pub(super) fn of_group(mut config: ConsumerGroupConfig, group: &Rc<str>, image: &MetadataImage) -> ConsumerGroupConfig {
     let Some(own) = image.configs.get(&ConfigResource::Group(group.clone())) else { return config };
     let number = |name: &str| own.get(name).and_then(|value| value.trim().parse::<i32>().ok());

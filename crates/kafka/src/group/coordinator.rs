@@ -1,7 +1,7 @@
 //! A broker's group coordinator: the groups in those partitions of `__consumer_offsets` that the broker leads (GroupCoordinatorService).
 //!
-//! It never touches a log. It requests each write as an [`Append`](super::effects::Append), and delays the responses that depend on it
-//! until the broker calls [`GroupCoordinator::append_done`] or [`GroupCoordinator::append_failed`].
+//! The coordinator never accesses a log directly. It requests each write as an `CoordinatorAppend`, and delays the responses that depend on
+//! it until the broker calls [`GroupCoordinator::append_done`] or [`GroupCoordinator::append_failed`].
 
 use super::classic_group::ClassicGroup;
 use super::config::GroupConfig;
@@ -20,13 +20,14 @@ use crate::metadata::MetadataImage;
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupRequest, GroupResponse, OffsetAndMetadata};
 use crate::record::coordinator::{CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, Opaque};
 use crate::record::{Record, TopicPartition};
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
+use crate::timer::GroupTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
+/// The load state of a `__consumer_offsets` partition that this broker leads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Led {
     Loading,
@@ -35,6 +36,7 @@ enum Led {
 
 type Groups = SortedMap<Rc<str>, Group>;
 
+/// The classic and consumer groups that one broker coordinates, with their committed offsets.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct GroupCoordinator {
     config: GroupConfig,
@@ -67,7 +69,11 @@ impl GroupCoordinator {
         super::partition_for(group, partitions) as i32
     }
 
-    /// Whether this broker coordinates a group, or why it can't.
+    /// Checks that this broker coordinates the group and has finished loading it.
+    ///
+    /// # Errors
+    ///
+    /// Returns NOT_COORDINATOR or COORDINATOR_LOAD_IN_PROGRESS.
     pub fn coordinates(&self, group: &str) -> Result<(), ErrorCode> {
         match self.led.get(&self.partition_for(group)) {
             None => Err(ErrorCode::NotCoordinator),
@@ -104,12 +110,13 @@ impl GroupCoordinator {
         (&mut self.groups, cx)
     }
 
-    /// The broker now leads `partition` and reads it. Requests get COORDINATOR_LOAD_IN_PROGRESS until [`GroupCoordinator::load`].
+    /// Marks `partition` as loading after this broker became its leader. Requests get COORDINATOR_LOAD_IN_PROGRESS until
+    /// [`GroupCoordinator::load`].
     pub fn begin_load(&mut self, partition: i32) {
         self.led.insert(partition, Led::Loading);
     }
 
-    /// Loads the groups of a partition from the records in its log. Every member's session starts anew.
+    /// Loads the groups of a partition from the records in its log, and restarts every member's session.
     pub fn load<'r>(&mut self, now: Micros, partition: i32, records: impl Iterator<Item = &'r Record>, out: &mut CoordinatorEffects) {
         self.groups.retain(|_, group| group.partition != partition);
         self.transactions.unload(partition);
@@ -141,7 +148,7 @@ impl GroupCoordinator {
                     end_transaction(groups, partition, *producer_id, *commit, &mut cx);
                 }
                 Some(CoordinatorRecord::Transaction { .. }) | None => {}
-                // Share groups are kept by themselves.
+                // Share groups are loaded separately.
                 Some(CoordinatorRecord::ShareGroup { .. } | CoordinatorRecord::ShareState { .. }) => {}
             }
         }
@@ -163,7 +170,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// The broker no longer leads `partition`: waiting requests get NOT_COORDINATOR, and the groups are forgotten.
+    /// Unloads the groups of a partition that this broker no longer leads. Waiting requests get NOT_COORDINATOR.
     pub fn resign(&mut self, partition: i32, out: &mut CoordinatorEffects) {
         self.led.remove(&partition);
         self.transactions.unload(partition);
@@ -298,7 +305,7 @@ impl GroupCoordinator {
 
     fn validate(&self, group: &str, request: &GroupRequest) -> ErrorCode {
         match request {
-            // Consumers that only commit need no group id.
+            // Offset commits and fetches are allowed with an empty group id.
             GroupRequest::OffsetCommit { .. } | GroupRequest::OffsetFetch { .. } => ErrorCode::None,
             GroupRequest::ConsumerGroupHeartbeat(heartbeat) => match &self.config.consumer {
                 None => ErrorCode::UnsupportedVersion,
@@ -318,7 +325,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// A write is below the high watermark, so it takes effect and the waiting requests are answered.
+    /// Completes a write that the high watermark has passed: applies it and responds to the waiting requests.
     pub fn append_done(&mut self, now: Micros, id: AppendId, out: &mut CoordinatorEffects) {
         let Some(Pending { partition, group: name, purpose }) = self.pending.remove(&id) else { return };
         let (groups, mut cx) = self.split(now, out);
@@ -372,7 +379,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// A write failed, or didn't get below the high watermark in time (REQUEST_TIMED_OUT). In the latter case the log still holds it, so
+    /// Handles a write that failed or was not committed in time (REQUEST_TIMED_OUT). A write that timed out is still in the log, so
     /// `append_done` may follow and make its offsets visible.
     pub fn append_failed(&mut self, now: Micros, id: AppendId, error: ErrorCode, out: &mut CoordinatorEffects) {
         let Some(pending) = self.pending.remove(&id) else { return };
@@ -433,7 +440,7 @@ impl GroupCoordinator {
         out.wakes.push((at, GroupTimer::OffsetRetention));
     }
 
-    /// Removes offsets that nobody has used for `offsets.retention.minutes`, and then groups that have neither members nor offsets
+    /// Removes offsets that have been unused for `offsets.retention.minutes`, and then groups that have neither members nor offsets
     /// (OffsetMetadataManager.cleanupExpiredOffsets).
     fn expire_offsets(&mut self, now: Micros, out: &mut CoordinatorEffects) {
         let (groups, mut cx) = self.split(now, out);
@@ -499,7 +506,8 @@ fn open<'a>(groups: &'a mut Groups, id: &Rc<str>, partition: i32, cx: &mut Conte
     groups.entry(id.clone()).or_insert_with(|| Group::new(id, cx.handle(), partition))
 }
 
-/// A group was deleted, or goes on with the other protocol. Its committed offsets are records of their own.
+/// Replays a group tombstone, written on deletion or on a protocol change. Committed offsets are kept, because they have their own
+/// tombstones.
 fn forget(groups: &mut Groups, id: &Rc<str>) {
     let Some(group) = groups.get_mut(id) else { return };
     if group.offsets.is_empty() {
@@ -556,7 +564,7 @@ fn commit(
             group.validate_commit(generation, member_id, producer.is_some(), &partitions, cx)
         }
         Some(Kind::Classic(group)) => group.validate_commit(generation, member_id, instance_id.as_deref(), producer.is_some(), cx),
-        // From a consumer without a group, or an administrator.
+        // The commit comes from a consumer with manually assigned partitions, or from an admin client.
         None if generation < 0 => ErrorCode::None,
         None => ErrorCode::IllegalGeneration,
     };
@@ -599,7 +607,7 @@ fn commit(
     cx.append(partition, id, records, Purpose::PendingOffsets { answer, producer, offsets: committed });
 }
 
-/// Handles OffsetDelete, which leaves the offsets of topics that members read (OffsetMetadataManager.deleteOffsets).
+/// Handles OffsetDelete. Offsets of topics that members subscribe to are not deleted (OffsetMetadataManager.deleteOffsets).
 fn delete_offsets(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, partitions: &[TopicPartition], cx: &mut Context) {
     let refuse = |error, cx: &mut Context| cx.answer(ticket, GroupResponse::OffsetDelete { error, partitions: Vec::new() });
     let Some(group) = groups.get(id) else { return refuse(ErrorCode::GroupIdNotFound, cx) };
@@ -634,7 +642,8 @@ fn delete_group(groups: &mut Groups, ticket: Ticket, id: &Rc<str>, cx: &mut Cont
     delete(id, records, &group, Some((ticket, Box::new(group.clone()))), cx);
 }
 
-/// Writes that a group is gone, after the tombstones of its offsets. Whoever has asked for that gets an answer.
+/// Appends the group's tombstones after `records`, the tombstones of its offsets. `asked` holds the DeleteGroups request to respond to, if
+/// any.
 fn delete(name: &Rc<str>, mut records: Vec<CoordinatorRecord>, group: &Group, asked: Option<(Ticket, Box<Group>)>, cx: &mut Context) {
     records.extend(group.consumer().map(ConsumerGroup::tombstones).unwrap_or_default());
     records.push(CoordinatorRecord::Group { group: name.clone(), metadata: None });
@@ -643,7 +652,7 @@ fn delete(name: &Rc<str>, mut records: Vec<CoordinatorRecord>, group: &Group, as
 
 type OffsetsByGroup = SortedMap<Rc<str>, Vec<(TopicPartition, i64)>>;
 
-/// A transaction has ended: the offsets it committed take effect, or are forgotten. Returns those that take effect.
+/// Applies the pending offsets of a committed transaction, or discards those of an aborted one. Returns the applied offsets.
 fn end_transaction(groups: &mut Groups, partition: i32, producer_id: i64, commit: bool, cx: &mut Context) -> OffsetsByGroup {
     let mut by_group = OffsetsByGroup::new();
     for pending in cx.transactions.end(partition, producer_id) {
@@ -676,7 +685,7 @@ fn append_offsets(
 
 fn answer_failed(purpose: &Purpose, error: ErrorCode, out: &mut CoordinatorEffects) {
     match purpose {
-        // Without a member id, the member repeats its request.
+        // The response has an empty member id, so the member repeats its original request.
         Purpose::StaticRejoin { ticket, .. } => out.answers.push((*ticket, join_error(error, &"".into()))),
         Purpose::Offsets { answer: Some(answer), offsets } => {
             out.answers.push((answer.ticket, answer.response(offsets.iter().map(|(of, _)| of.clone()), error)));
@@ -705,7 +714,8 @@ fn coordinator_error(error: ErrorCode) -> ErrorCode {
     }
 }
 
-/// Whether a heartbeat has what its member epoch needs (GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid).
+/// Whether a heartbeat has all fields that its member epoch requires
+/// (GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid).
 fn is_complete(heartbeat: &ConsumerGroupHeartbeat) -> bool {
     let is_named = !heartbeat.group.is_empty() && !heartbeat.member_id.is_empty() && heartbeat.instance_id.as_deref() != Some("");
     is_named
@@ -720,7 +730,7 @@ fn is_complete(heartbeat: &ConsumerGroupHeartbeat) -> bool {
         }
 }
 
-/// The response that contains only this error.
+/// Builds the error response for a request.
 pub fn refusal(request: &GroupRequest, error: ErrorCode) -> GroupResponse {
     match request {
         GroupRequest::FindCoordinator { .. } => GroupResponse::FindCoordinator { error, broker: -1 },

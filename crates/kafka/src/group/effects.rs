@@ -1,4 +1,4 @@
-//! What the coordinator's handlers return, and its writes in progress.
+//! The effects that the group coordinator's handlers produce, and the state of its pending writes.
 
 use super::assignor::ServerAssignor;
 use super::classic_group::Member;
@@ -12,9 +12,9 @@ use crate::record::coordinator::{
     CommittedOffset, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, Opaque, ProducerIdAndEpoch,
 };
 use crate::record::{Record, TopicPartition};
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
+use crate::timer::GroupTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -22,8 +22,8 @@ use std::rc::Rc;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AppendId(pub u64);
 
-/// A batch for a partition of `__consumer_offsets`, to be written with acks=all. The broker reports the outcome by `append_done`, once the
-/// high watermark has passed it, or `append_failed`.
+/// A batch that a group or transaction coordinator asks its broker to write to its internal topic with acks=all. The broker calls
+/// `append_done` once the high watermark has passed the batch, or else `append_failed`.
 #[derive(Clone, Debug, Hash)]
 pub struct Append {
     pub id: AppendId,
@@ -31,7 +31,7 @@ pub struct Append {
     pub records: Vec<Record>,
 }
 
-/// What a handler asks its broker to do.
+/// The responses, writes, timers and facts that a coordinator handler returns to its broker.
 #[derive(Debug, Default)]
 pub struct CoordinatorEffects {
     pub answers: Vec<(Ticket, GroupResponse)>,
@@ -40,42 +40,68 @@ pub struct CoordinatorEffects {
     pub facts: Vec<Fact>,
 }
 
-/// The reason for a write.
+/// The reason for a write, with the data needed to complete it or roll it back.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) enum Purpose {
-    /// A new group.
     NewGroup,
     /// The last member left.
     Emptied,
     /// The leader's assignment for a generation.
-    Assignment { generation: i32, by_member: SortedMap<Rc<str>, Opaque> },
-    /// A static member rejoined under a new id; `former` is its previous state. As the leader it `can_skip` the assignment, or else doesn't
-    /// learn that it leads.
-    StaticRejoin { ticket: Ticket, instance: Rc<str>, old: Rc<str>, new: Rc<str>, former: Box<Member>, can_skip: bool },
-    /// A change of a group with the consumer protocol, with the response that waits for it and the group before the change.
-    ConsumerGroup { answer: Option<(Ticket, GroupResponse)>, former: Option<Box<Kind>> },
+    Assignment {
+        generation: i32,
+        by_member: SortedMap<Rc<str>, Opaque>,
+    },
+    /// A static member rejoined under a new id; `former` is its previous state. If it is the group leader, `can_skip` says whether it
+    /// supports skipping the assignment. If it does not, the response hides that it is the leader.
+    StaticRejoin {
+        ticket: Ticket,
+        instance: Rc<str>,
+        old: Rc<str>,
+        new: Rc<str>,
+        former: Box<Member>,
+        can_skip: bool,
+    },
+    /// A change to a consumer protocol group, with the response that waits for it and the previous group for rollback.
+    ConsumerGroup {
+        answer: Option<(Ticket, GroupResponse)>,
+        former: Option<Box<Kind>>,
+    },
     /// Committed offsets; `None` removes one.
-    Offsets { answer: Option<CommitAnswer>, offsets: Vec<(TopicPartition, Option<CommittedOffset>)> },
+    Offsets {
+        answer: Option<CommitAnswer>,
+        offsets: Vec<(TopicPartition, Option<CommittedOffset>)>,
+    },
     /// Offsets that a transaction commits.
-    PendingOffsets { answer: CommitAnswer, producer: ProducerIdAndEpoch, offsets: Vec<(TopicPartition, CommittedOffset)> },
+    PendingOffsets {
+        answer: CommitAnswer,
+        producer: ProducerIdAndEpoch,
+        offsets: Vec<(TopicPartition, CommittedOffset)>,
+    },
     /// The end of a producer's transaction.
-    EndTransaction { producer_id: i64, commit: bool },
-    /// A deleted group. If somebody asked for that, it is there again when the write fails.
+    EndTransaction {
+        producer_id: i64,
+        commit: bool,
+    },
+    /// A group deletion. For a DeleteGroups request, holds the request and the group, which is restored if the write fails.
     Deleted(Option<(Ticket, Box<Group>)>),
     /// Deleted offsets, with the response that waits for them.
-    DeletedOffsets { ticket: Ticket, response: GroupResponse, offsets: Vec<TopicPartition> },
+    DeletedOffsets {
+        ticket: Ticket,
+        response: GroupResponse,
+        offsets: Vec<TopicPartition>,
+    },
 }
 
-/// Who waits for a commit of offsets.
+/// An offset commit request that is waiting for its write.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct CommitAnswer {
     pub(super) ticket: Ticket,
-    /// The partitions for which nothing is committed, and why.
+    /// The partitions that were rejected before the write, each with its error.
     pub(super) refused: Vec<(TopicPartition, ErrorCode)>,
 }
 
 impl CommitAnswer {
-    /// The response, once it is clear what became of the others.
+    /// Builds the response from the rejected partitions and from `others`, which all get `error`.
     pub(super) fn response(&self, others: impl Iterator<Item = TopicPartition>, error: ErrorCode) -> GroupResponse {
         GroupResponse::OffsetCommit(self.refused.iter().cloned().chain(others.map(|partition| (partition, error))).collect())
     }
@@ -89,7 +115,7 @@ pub(super) struct Pending {
     pub(super) purpose: Purpose,
 }
 
-/// What the handlers of a group need besides the group itself.
+/// The coordinator state and outputs that a group's handlers need.
 pub(super) struct Context<'a> {
     pub(super) now: Micros,
     pub(super) config: &'a GroupConfig,
@@ -137,7 +163,7 @@ impl Context<'_> {
     }
 }
 
-/// The record as the log holds it: in typed form, and as a short text to look at.
+/// Wraps a coordinator record in a log record, with a short text key and value for display.
 fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
     let (key, value) = match &record {
         CoordinatorRecord::Offset { group, partition, committed } => {
@@ -154,7 +180,7 @@ fn to_record(record: CoordinatorRecord, timestamp_ms: i64) -> Record {
             let (key, value) = text_of_part(record);
             (format!("{group} {key}"), value)
         }
-        // What share groups need is written elsewhere.
+        // Share group records are written elsewhere.
         CoordinatorRecord::ShareGroup { .. } | CoordinatorRecord::ShareState { .. } => (String::new(), None),
     };
     Record { id: None, key: Some(key.into()), value: value.map(Into::into), timestamp_ms, coordinator: Some(Rc::new(record)) }

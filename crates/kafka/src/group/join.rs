@@ -10,10 +10,10 @@ use crate::fact::Fact;
 use crate::java;
 use crate::protocol::group::{GroupResponse, JoinGroup, JoinedMember};
 use crate::record::coordinator::Opaque;
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::GroupTimer;
 use std::rc::Rc;
 
 /// The response to a failed JoinGroup.
@@ -59,7 +59,7 @@ impl ClassicGroup {
         match self.state {
             GroupState::Empty | GroupState::Dead => refuse(ErrorCode::UnknownMemberId, cx),
             GroupState::CompletingRebalance if unchanged => {
-                // It may have missed the response to its first JoinGroup.
+                // The member may have missed the response to its first JoinGroup.
                 let members = if self.is_leader(&join.member_id) { self.joined_members() } else { Vec::new() };
                 self.restart_session(&join.member_id, cx);
                 cx.answer(ticket, self.joined(&join.member_id, members, false));
@@ -90,7 +90,8 @@ impl ClassicGroup {
         }
     }
 
-    /// A static member without a member id joins or rejoins at once. A dynamic one gets a member id and has to ask again.
+    /// Handles a JoinGroup without a member id. A static member joins or rejoins immediately. A dynamic member is normally given an id and
+    /// must send the request again.
     fn join_unknown(&mut self, ticket: Ticket, join: &JoinGroup, member_id: Rc<str>, cx: &mut Context) {
         if join.asks_twice() {
             let handle = cx.handle();
@@ -114,7 +115,7 @@ impl ClassicGroup {
         }
         let handle = cx.handle();
         let mut session = Session::default();
-        // A member can't send heartbeats while it waits in JoinGroup, so a session alone would never notice that a new one is gone.
+        // A member can't send heartbeats while it waits in JoinGroup, so a separate timeout detects a new member that has died.
         let deadline = cx.now + NEW_MEMBER_JOIN_TIMEOUT_MS * MILLISECOND;
         session.restart(deadline, GroupTimer::Session { group: self.handle, member: handle }, cx);
         let member = Member {
@@ -146,8 +147,8 @@ impl ClassicGroup {
         }
     }
 
-    /// A static member that restarted takes over its previous state under a new id. A stable group carries on if its assignor stays the
-    /// same (GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin).
+    /// Lets a restarted static member take over its previous state under a new id. A stable group does not rebalance if its assignor stays
+    /// the same (GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin).
     fn rejoin_static(&mut self, ticket: Ticket, join: &JoinGroup, instance: &Rc<str>, old: &Rc<str>, new: &Rc<str>, cx: &mut Context) {
         let Some(former) = self.members.get(old).cloned().map(Box::new) else { return };
         self.replace_static(instance, old, new, cx);
@@ -210,8 +211,8 @@ impl ClassicGroup {
         self.restart_session(old, cx);
     }
 
-    /// Answers a restarted static member once its new id is written. If it leads the group and can't skip the assignment, its former id seems to
-    /// lead, so that it assigns nothing.
+    /// Responds to a restarted static member once its new id is written. If the member is the group leader and can't skip the assignment,
+    /// the response names its old id as the leader, so that it does not compute an assignment.
     pub(super) fn static_rejoined(&mut self, ticket: Ticket, old: &Rc<str>, new: &Rc<str>, can_skip: bool, cx: &mut Context) {
         if !self.members.contains_key(new) {
             return cx.answer(ticket, join_error(ErrorCode::UnknownMemberId, new));
@@ -242,7 +243,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Begins a rebalance, or completes the join phase of the current one if nothing else is missing.
+    /// Starts a rebalance, or completes the join phase of the current one if all members have joined.
     pub(super) fn prepare_or_complete(&mut self, cx: &mut Context) {
         match self.state {
             GroupState::Empty | GroupState::CompletingRebalance | GroupState::Stable => self.prepare_rebalance(cx),
@@ -261,7 +262,7 @@ impl ClassicGroup {
         self.state = GroupState::PreparingRebalance;
         cx.fact(Fact::RebalanceStarted { group: self.id.clone(), generation: self.generation });
         if self.was_empty {
-            // More members are likely to join a new group within moments.
+            // Wait for the initial rebalance delay, because more members are likely to join a new group soon.
             let delay = cx.config.initial_rebalance_delay_ms.max(0);
             let remaining = (self.rebalance_timeout() / MILLISECOND - delay).max(0);
             self.new_member_added = false;

@@ -1,4 +1,4 @@
-//! A group, whichever protocol its members use, and its committed offsets.
+//! A group with either the classic or the consumer protocol, and its committed offsets.
 
 use super::assignor::ServerAssignor;
 use super::classic_group::ClassicGroup;
@@ -11,31 +11,32 @@ use crate::metadata::MetadataImage;
 use crate::protocol::group::{ConsumerGroupHeartbeat, GroupResponse, LeavingMember};
 use crate::record::TopicPartition;
 use crate::record::coordinator::{CommittedOffset, ConsumerGroupRecord};
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, SortedMap};
+use crate::timer::GroupTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) enum Kind {
     Classic(ClassicGroup),
-    /// With the protocol of KIP-848.
+    /// A group that uses the protocol of KIP-848.
     Consumer(ConsumerGroup),
 }
 
+/// A classic or consumer protocol group, with its committed offsets.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Group {
     pub(super) id: Rc<str>,
     pub(super) handle: u32,
-    /// Its partition of `__consumer_offsets`.
+    /// The group's partition of `__consumer_offsets`.
     pub(super) partition: i32,
     pub(super) kind: Kind,
     pub(super) offsets: SortedMap<TopicPartition, CommittedOffset>,
 }
 
 impl Group {
-    /// An empty group has no protocol of its own, and begins as a classic one.
+    /// Creates an empty group. It counts as a classic group until a member joins with the consumer protocol.
     pub(super) fn new(id: &Rc<str>, handle: u32, partition: i32) -> Self {
         let kind = Kind::Classic(ClassicGroup::new(id, handle, partition));
         Group { id: id.clone(), handle, partition, kind, offsets: SortedMap::new() }
@@ -50,7 +51,7 @@ impl Group {
         }
     }
 
-    /// With the consumer protocol, the group epoch.
+    /// The generation of a classic group, or the group epoch of a consumer protocol group.
     pub fn generation(&self) -> i32 {
         match &self.kind {
             Kind::Classic(group) => group.generation,
@@ -65,7 +66,7 @@ impl Group {
         }
     }
 
-    /// When the session of a client ends that is a member.
+    /// When the session of the member with this client id expires.
     pub fn session_ends_at(&self, client: &str) -> Option<Micros> {
         let session = match &self.kind {
             Kind::Classic(group) => &group.members.values().find(|member| *member.client_id == *client)?.session,
@@ -88,8 +89,8 @@ impl Group {
         if let Kind::Classic(group) = &self.kind { Some(group) } else { None }
     }
 
-    /// The assignor is shown only for a stable classic group (ClassicGroup.describe), but always for the consumer protocol, where `default`
-    /// is the one that applies if no member asks for another.
+    /// Describes the group. A classic group reports its assignor only while it is stable (ClassicGroup.describe). A consumer protocol group
+    /// always reports one, using `default` if no member asks for another.
     pub fn describe(&self, default: Option<ServerAssignor>) -> GroupDescription {
         let (mut members, protocol) = match &self.kind {
             Kind::Classic(group) => {
@@ -116,7 +117,7 @@ impl Group {
         }
     }
 
-    /// Whether members read this topic (Group.isSubscribedToTopic).
+    /// Whether any member subscribes to this topic (Group.isSubscribedToTopic).
     pub(super) fn reads(&self, topic: &Rc<str>) -> bool {
         match &self.kind {
             Kind::Consumer(group) => group.members.values().any(|member| member.metadata.topics.contains(topic)),
@@ -124,8 +125,8 @@ impl Group {
         }
     }
 
-    /// Whether nobody has used this offset for `retention_ms`. That time counts from when the group became empty or, for topics without
-    /// subscribers and for consumers outside a group, from the commit.
+    /// Whether a committed offset has been unused for `retention_ms`. The time counts from when the group became empty or, for topics
+    /// without subscribers and for consumers outside a group, from the commit.
     pub(super) fn has_expired(&self, of: &TopicPartition, committed: &CommittedOffset, now_ms: i64, retention_ms: i64) -> bool {
         let since = match &self.kind {
             Kind::Classic(group) if group.state == GroupState::Empty => group.empty_since_ms.unwrap_or(committed.timestamp_ms),
@@ -137,7 +138,7 @@ impl Group {
 
     // ---- the protocol
 
-    /// Without members, the next one decides about the protocol.
+    /// Replaces an empty consumer protocol group with an empty classic group, so that the next member determines the protocol.
     pub(super) fn forget_empty_consumer_group(&mut self, cx: &mut Context) {
         if let Kind::Consumer(group) = &self.kind
             && group.members.is_empty()
@@ -184,7 +185,7 @@ impl Group {
         }
     }
 
-    /// Takes members of the classic protocol out of the group.
+    /// Handles LeaveGroup, which removes members that use the classic protocol.
     pub(super) fn leave(&mut self, ticket: Ticket, members: &[LeavingMember], cx: &mut Context) {
         match &mut self.kind {
             Kind::Consumer(group) => {
@@ -198,7 +199,7 @@ impl Group {
         }
     }
 
-    /// Without members of the consumer protocol, a group goes on as a classic one.
+    /// Switches to the classic group, if removing the last consumer protocol member produced one.
     pub(super) fn go_on_as(&mut self, downgraded: Option<ClassicGroup>) {
         if let Some(group) = downgraded {
             self.kind = Kind::Classic(group);

@@ -1,4 +1,4 @@
-//! Groups that change their protocol while they run, and classic members of a group with the consumer protocol
+//! Online migration of a group between the classic and the consumer protocol, and support for classic members in a consumer protocol group
 //! (`group.consumer.migration.policy`).
 
 use super::classic_group::ClassicGroup;
@@ -20,14 +20,14 @@ use crate::record::coordinator::{
     ClassicMember, ConsumerGroupRecord, CoordinatorRecord, CurrentAssignment, GroupMetadata, MemberMetadata, MemberState, Opaque, Owned,
     StoredMember,
 };
-use crate::timer::GroupTimer;
 use crate::sim::network::Ticket;
 use crate::sim::rng::Rng;
 use crate::sim::{MILLISECOND, Micros};
+use crate::timer::GroupTimer;
 use std::rc::Rc;
 
 impl ClassicGroup {
-    /// The group with the consumer protocol that this becomes, because a member of that protocol joins
+    /// Converts this group to the consumer protocol because a member of that protocol is joining
     /// (GroupMetadataManager.convertToConsumerGroup).
     pub(super) fn upgrade(
         &mut self,
@@ -40,7 +40,7 @@ impl ClassicGroup {
         if !is_empty && (!config.can_upgrade || is_full || !self.is_consumer_group()) {
             return Err(ErrorCode::GroupIdNotFound);
         }
-        // Whoever waits in the classic rebalance has to join the next one.
+        // Members that are waiting in the classic rebalance must rejoin.
         self.dismiss_waiting(ErrorCode::RebalanceInProgress, cx);
         if !is_empty && self.protocol.is_none() {
             // Before its first generation a group has no assignor, which Kafka doesn't expect here (ConsumerGroup.fromClassicGroup).
@@ -57,7 +57,8 @@ impl ClassicGroup {
         for (id, member) in &self.members {
             let subscription = self.protocol.as_ref().and_then(|protocol| member.subscription(protocol));
             let read = subscription.and_then(|subscription| Subscription::decode(subscription, &[])).map(|(read, _)| read.topics);
-            // What an assignor of the client's own keeps in its user data would be lost (ConsumerGroup.fromClassicGroup).
+            // Refuse the upgrade if a custom assignor stores user data in the assignment, because that data would be lost
+            // (ConsumerGroup.fromClassicGroup).
             let assignment = decode_assignment(&member.assignment, &[]).filter(|(_, user_data)| user_data.is_empty());
             let (Some(mut topics), Some((assignment, _))) = (read, assignment) else { return Err(ErrorCode::GroupIdNotFound) };
             topics.sort();
@@ -90,7 +91,7 @@ impl ClassicGroup {
         Ok((consumer, change))
     }
 
-    /// Answers all members that wait in JoinGroup or SyncGroup.
+    /// Fails all waiting JoinGroup and SyncGroup requests with `error`.
     fn dismiss_waiting(&mut self, error: ErrorCode, cx: &mut Context) {
         for (id, member) in &mut self.members {
             if let Some(ticket) = member.awaiting_join.take() {
@@ -104,7 +105,8 @@ impl ClassicGroup {
 }
 
 impl ConsumerGroup {
-    /// Whether this is the last member of the consumer protocol among classic ones (validateOnlineDowngradeWithFencedMembers).
+    /// Whether the group must be downgraded once `leaving` are removed: only classic members remain, and the configuration allows it
+    /// (validateOnlineDowngradeWithFencedMembers).
     pub(super) fn is_classic_without(&self, leaving: &[Rc<str>], cx: &Context) -> bool {
         let mut staying = self.members.iter().filter(|(id, _)| !leaving.contains(id)).peekable();
         staying.peek().is_some()
@@ -113,7 +115,8 @@ impl ConsumerGroup {
             && staying.all(|(_, member)| member.metadata.classic.is_some())
     }
 
-    /// The classic group that this is without some members. It rebalances at once (GroupMetadataManager.convertToClassicGroup).
+    /// Converts this group, without the `leaving` members, to a classic group that rebalances immediately
+    /// (GroupMetadataManager.convertToClassicGroup).
     pub(super) fn downgrade(&self, leaving: &[Rc<str>], change: &mut Change, cx: &mut Context) -> ClassicGroup {
         change.keep(|| Kind::Consumer(self.clone()));
         change.records.extend(self.tombstones());
@@ -157,7 +160,8 @@ impl ConsumerGroup {
 
     // ---- classic members of a group with the consumer protocol
 
-    /// JoinGroup: such a member gets its next assignment at once, without waiting for the others (classicGroupJoinToConsumerGroup).
+    /// Handles JoinGroup from a classic member. The member is reconciled immediately, without waiting for the others
+    /// (classicGroupJoinToConsumerGroup).
     pub(super) fn join(&mut self, ticket: Ticket, join: &JoinGroup, image: &MetadataImage, rng: &mut Rng, cx: &mut Context) {
         let Some(config) = cx.config.consumer.clone() else { return };
         let config = of_group(config, &self.id, image);
@@ -206,7 +210,7 @@ impl ConsumerGroup {
         self.update_member(&id, metadata, Some(&subscription.owned), &config, image, &mut change, cx);
         self.restart_session(&id, &config, cx);
         let Some((handle, generation)) = self.members.get(&id).map(|member| (member.handle, member.current.epoch)) else { return };
-        // It has to ask for its assignment in time.
+        // The member must send SyncGroup within its rebalance timeout.
         self.set_rebalance_deadline(&id, handle, Some(cx.now + timeout(join.rebalance_timeout_ms)), cx);
         let response = GroupResponse::JoinGroup {
             error: ErrorCode::None,
@@ -220,7 +224,7 @@ impl ConsumerGroup {
         self.end_change(change, Some((ticket, response)), cx);
     }
 
-    /// SyncGroup: hands out what the member has by now (classicGroupSyncToConsumerGroup).
+    /// Handles SyncGroup from a classic member and returns its current assignment (classicGroupSyncToConsumerGroup).
     pub(super) fn sync(&mut self, request: &GroupRequest, cx: &mut Context) -> Result<Opaque, ErrorCode> {
         let GroupRequest::SyncGroup { generation, member_id, instance_id, protocol_type, protocol, .. } = request else {
             return Err(ErrorCode::InvalidRequest);
@@ -241,7 +245,8 @@ impl ConsumerGroup {
         Ok(assignment)
     }
 
-    /// Heartbeat: makes the member join again when there is a new assignment for it (classicGroupHeartbeatToConsumerGroup).
+    /// Handles Heartbeat from a classic member, and makes the member rejoin if it has a new assignment
+    /// (classicGroupHeartbeatToConsumerGroup).
     pub(super) fn classic_heartbeat(
         &mut self,
         generation: i32,
@@ -267,7 +272,7 @@ impl ConsumerGroup {
         ErrorCode::None
     }
 
-    /// The id of a member, which a static one needs not give (GroupMetadataManager.validateConsumerGroupMember).
+    /// Looks up a member's id. A static member may give only its instance id (GroupMetadataManager.validateConsumerGroupMember).
     fn named(&self, member_id: &str, instance_id: Option<&str>) -> Result<&Rc<str>, ErrorCode> {
         let Some(instance) = instance_id else {
             return self.members.keys().find(|id| ***id == *member_id).ok_or(ErrorCode::UnknownMemberId);
@@ -282,7 +287,7 @@ impl ConsumerGroup {
         if member.current.epoch == generation { Ok(member) } else { Err(ErrorCode::IllegalGeneration) }
     }
 
-    /// Whether a partition of the member's target still belongs to another (ConsumerGroup.waitingOnUnreleasedPartition).
+    /// Whether another member still owns a partition in this member's target assignment (ConsumerGroup.waitingOnUnreleasedPartition).
     pub fn waits_for_others(&self, member_id: &str) -> bool {
         let assigned = self.members.get(member_id).map(|member| &member.current.assigned);
         let is_missing = |partition: &&TopicPartition| assigned.is_some_and(|assigned| !assigned.contains_key(*partition));
@@ -300,7 +305,7 @@ impl ConsumerGroup {
         self.restart_session(member_id, &config.clone(), cx);
     }
 
-    /// LeaveGroup.
+    /// Handles LeaveGroup. Returns the classic group if the group was downgraded.
     pub(super) fn classic_leave(&mut self, ticket: Ticket, members: &[LeavingMember], cx: &mut Context) -> Option<ClassicGroup> {
         let (mut leaving, mut results) = (Vec::new(), Vec::with_capacity(members.len()));
         for member in members {
@@ -321,7 +326,7 @@ fn timeout(ms: i32) -> Micros {
     i64::from(ms.max(0)) * MILLISECOND
 }
 
-/// The timers of a group's members, whichever protocol they use.
+/// Returns the handle of the group that a timer belongs to.
 pub(super) fn group_of(timer: GroupTimer) -> Option<u32> {
     match timer {
         GroupTimer::Session { group, .. }

@@ -1,24 +1,28 @@
-//! Brings a member of the consumer protocol to its target assignment, step by step (CurrentAssignmentBuilder).
+//! Moves a consumer protocol member towards its target assignment, one step per heartbeat (CurrentAssignmentBuilder).
 
 use crate::errors::ErrorCode;
 use crate::record::coordinator::{CurrentAssignment, MemberState, Owned};
 use crate::record::{Topic, TopicPartition};
 
-/// What the next step depends on, besides the member itself.
+/// The inputs for one reconciliation step, apart from the member's current assignment.
 pub struct Reconciliation<'a> {
     pub target_epoch: i32,
     pub target: &'a [TopicPartition],
     pub subscribes: &'a dyn Fn(&Topic) -> bool,
     /// Whether this heartbeat changed the member's subscription.
     pub subscription_changed: bool,
-    /// The partitions that the member says it has; `None` if the heartbeat didn't say.
+    /// The partitions that the member reports as owned; `None` if the heartbeat omitted them.
     pub owned: Option<&'a [TopicPartition]>,
-    /// Whether some member has this partition or still has to give it up.
+    /// Whether any member owns a partition or has yet to revoke it.
     pub is_taken: &'a dyn Fn(&TopicPartition) -> bool,
 }
 
 impl Reconciliation<'_> {
-    /// The member's next state. Only a state that this version doesn't know gives an error.
+    /// Returns the member's next state.
+    ///
+    /// # Errors
+    ///
+    /// Returns FENCED_MEMBER_EPOCH if the member's state is `Unknown` and it may still own partitions.
     pub fn step(&self, member: &CurrentAssignment) -> Result<CurrentAssignment, ErrorCode> {
         Ok(match member.state {
             MemberState::Stable if member.epoch != self.target_epoch => self.next(member, member.epoch),
@@ -34,7 +38,8 @@ impl Reconciliation<'_> {
         self.owned.is_none_or(|owned| owned.iter().any(|partition| revoking.contains_key(partition)))
     }
 
-    /// Takes topics away that the member has just unsubscribed from, before there is a new target assignment (since 4.2).
+    /// Revokes the partitions of topics that the member has just unsubscribed from, without waiting for a new target assignment (since
+    /// 4.2).
     fn drop_unsubscribed(&self, member: &CurrentAssignment) -> CurrentAssignment {
         let (assigned, dropped): (Owned, Owned) =
             member.assigned.iter().map(|(p, epoch)| (p.clone(), *epoch)).partition(|(partition, _)| (self.subscribes)(&partition.topic));
@@ -52,7 +57,7 @@ impl Reconciliation<'_> {
         let (mut assigned, revoking): (Owned, Owned) =
             member.assigned.iter().map(|(p, epoch)| (p.clone(), *epoch)).partition(|(partition, _)| is_target(partition));
         if !revoking.is_empty() && self.still_owns(&revoking) {
-            // It stays in its epoch until it has given them up.
+            // The member keeps its epoch until it has revoked these partitions.
             let state = MemberState::UnrevokedPartitions;
             return CurrentAssignment { epoch, previous_epoch: member.epoch, state, assigned, revoking };
         }

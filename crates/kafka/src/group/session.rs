@@ -1,4 +1,4 @@
-//! Heartbeats, expired sessions, and members that leave.
+//! Handles heartbeats, session expiry and LeaveGroup for classic groups.
 
 use super::classic_group::ClassicGroup;
 use super::effects::Context;
@@ -78,7 +78,7 @@ impl ClassicGroup {
         if !member.session.is_over(timer, cx) {
             return;
         }
-        // A member that waits in a rebalance is alive. Only a new one may be gone unnoticed.
+        // A member with a waiting JoinGroup or SyncGroup counts as alive, unless it is new and its join timeout has expired.
         if !member.is_new && (member.awaiting_join.is_some() || member.awaiting_sync.is_some()) {
             return;
         }

@@ -1,6 +1,6 @@
 //! Share groups in a group coordinator: members, their epochs and partitions (ShareGroup, GroupMetadataManager).
 //!
-//! It writes nothing itself: its broker writes a changed group to `__consumer_offsets`, and answers once that is committed.
+//! This module writes nothing itself. The broker writes a changed group to `__consumer_offsets` and responds once the write is committed.
 
 use super::share_assignor;
 use super::state::GroupState;
@@ -15,10 +15,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// After this time without an answer a partition's state is initialized again (`group.share.initialize.retry.interval.ms`).
+/// How long to wait for a response before initializing a partition's state again (`group.share.initialize.retry.interval.ms`).
 const INITIALIZE_RETRY: Micros = 30 * SECOND;
 
-/// The configuration of a share group, its own or the brokers'.
+/// The effective configuration of a share group: its own overrides, or else the broker's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareGroupConfig {
     /// `share.session.timeout.ms`.
@@ -38,26 +38,27 @@ pub struct ShareHeartbeat<'a> {
     pub member_id: &'a Rc<str>,
     pub client_id: &'a Rc<str>,
     pub epoch: i32,
-    /// `None` if they are still the same.
+    /// The subscribed topics; `None` if they are unchanged.
     pub topics: Option<&'a [Topic]>,
 }
 
-/// What follows from a heartbeat.
+/// The result of handling a share group heartbeat.
 #[derive(Clone, Debug, Default)]
 pub struct Beaten {
-    /// The member's epoch and partitions.
+    /// The member epoch.
     pub epoch: i32,
     pub assignment: Vec<TopicPartition>,
     /// Whether the group has changed and must be written.
     pub changed: bool,
-    /// Partitions whose state a share coordinator must learn of first, each with its start offset, or -1.
+    /// Partitions whose state must be initialized at a share coordinator before they can be assigned, each with its start offset or -1.
     pub initialize: Vec<(IdPartition, i64)>,
     pub facts: Vec<Fact>,
 }
 
+/// The members, assignment and initialized partitions of a share group (ShareGroup).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ShareGroup {
-    /// Its partition of `__consumer_offsets`.
+    /// The group's partition of `__consumer_offsets`.
     partition: i32,
     metadata: ShareGroupMetadata,
     initializing: SortedMap<IdPartition, Micros>,
@@ -80,7 +81,7 @@ impl ShareGroup {
         }
     }
 
-    /// Its partition of `__consumer_offsets`.
+    /// The group's partition of `__consumer_offsets`.
     pub fn partition(&self) -> i32 {
         self.partition
     }
@@ -94,7 +95,7 @@ impl ShareGroup {
         self.metadata.assignment_epoch
     }
 
-    /// Share groups know no others (ShareGroupState).
+    /// Returns `Empty` or `Stable`; a share group has no rebalancing states (ShareGroupState).
     pub fn state(&self) -> GroupState {
         if self.metadata.members.is_empty() { GroupState::Empty } else { GroupState::Stable }
     }
@@ -103,7 +104,7 @@ impl ShareGroup {
         &self.metadata.members
     }
 
-    /// The record that keeps the group.
+    /// Builds the `__consumer_offsets` record that stores the group.
     pub fn record(&self, name: &Rc<str>, now: Micros) -> Record {
         let metadata = &self.metadata;
         let value = format!("epoch={} members={}", metadata.epoch, metadata.members.len());
@@ -125,7 +126,8 @@ impl ShareGroup {
         true
     }
 
-    /// Whether subscribed partitions that can be read are assigned to nobody (GroupMetadataManager.initializedAssignmentPending).
+    /// Whether an initialized partition of a subscribed topic is not assigned to any member
+    /// (GroupMetadataManager.initializedAssignmentPending).
     fn leaves_partitions_out(&self) -> bool {
         let assigned: BTreeSet<&TopicPartition> = self.metadata.members.values().flat_map(|member| &member.target).collect();
         self.metadata.initialized.iter().any(|(p, _)| self.topics.contains_key(&p.topic) && !assigned.contains(p))
@@ -195,7 +197,8 @@ impl ShareGroup {
         Ok(beaten)
     }
 
-    /// Subscribed partitions that no share coordinator knows yet. A new partition of a known topic begins at 0, so that nothing is missed.
+    /// Returns the subscribed partitions that need to be initialized, and marks them as initializing. A new partition of a known topic
+    /// starts at offset 0, so that no record is missed.
     fn uninitialized(&mut self, now: Micros, image: &MetadataImage) -> Vec<(IdPartition, i64)> {
         let mut found = Vec::new();
         for (topic, count) in &self.topics {
@@ -232,7 +235,7 @@ impl ShareGroups {
         self.groups.iter()
     }
 
-    /// Loads the groups of a partition. Every member's session starts anew.
+    /// Loads the groups of a partition from its records, and restarts every member's session.
     pub fn load<'r>(
         &mut self,
         now: Micros,
@@ -259,12 +262,16 @@ impl ShareGroups {
         }
     }
 
-    /// The broker no longer leads a partition of `__consumer_offsets`.
+    /// Unloads the groups of a `__consumer_offsets` partition that this broker no longer leads.
     pub fn resign(&mut self, partition: i32) {
         self.groups.retain(|_, group| group.partition != partition);
     }
 
-    /// Takes a heartbeat of a member that stays, joins or leaves (GroupMetadataManager.shareGroupHeartbeat).
+    /// Handles a heartbeat from a member that joins, stays or leaves (GroupMetadataManager.shareGroupHeartbeat).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the group or the member is unknown, the group is full, or the member epoch is fenced.
     pub fn heartbeat(
         &mut self,
         now: Micros,
@@ -285,7 +292,7 @@ impl ShareGroups {
         self.groups.entry(beat.group.clone()).or_insert_with(|| ShareGroup::new(partition)).heartbeat(now, beat, image, config)
     }
 
-    /// Share coordinators know these partitions now, or couldn't be told.
+    /// Records the result of initializing a partition's state. `done` is false if the request to the share coordinator failed.
     pub fn initialized(&mut self, group: &str, partition: &IdPartition, done: bool) {
         if let Some(group) = self.groups.get_mut(group)
             && group.initializing.remove(partition).is_some()
@@ -295,8 +302,12 @@ impl ShareGroups {
         }
     }
 
-    /// Prepares to set a start offset from outside, which only a group without members allows; there may be no group yet
-    /// (GroupMetadataManager.alterShareGroupOffsets). `held_by` is its partition of `__consumer_offsets`. Returns the group's epoch.
+    /// Prepares to set a partition's start offset at an administrator's request, creating the group if necessary
+    /// (GroupMetadataManager.alterShareGroupOffsets). `held_by` is the group's partition of `__consumer_offsets`. Returns the group epoch.
+    ///
+    /// # Errors
+    ///
+    /// Returns NON_EMPTY_GROUP if the group has members.
     pub fn alter_offset(&mut self, now: Micros, held_by: i32, group: &Rc<str>, partition: &IdPartition) -> Result<i32, ErrorCode> {
         let group = self.groups.entry(group.clone()).or_insert_with(|| ShareGroup::new(held_by));
         if !group.metadata.members.is_empty() {
@@ -306,8 +317,12 @@ impl ShareGroups {
         Ok(group.metadata.epoch)
     }
 
-    /// The partitions whose states go with a topic or, without one, with the whole group. Nobody may be in it
+    /// Returns the partitions whose share state must be deleted for `topic`, or for the whole group if `topic` is `None`
     /// (GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the group is unknown or has members, or if it has no state for `topic`.
     pub fn to_delete(&self, group: &str, topic: Option<&Topic>) -> Result<Vec<IdPartition>, ErrorCode> {
         let metadata = &self.groups.get(group).ok_or(ErrorCode::GroupIdNotFound)?.metadata;
         if !metadata.members.is_empty() {
@@ -318,19 +333,19 @@ impl ShareGroups {
         if topic.is_some() && partitions.is_empty() { Err(ErrorCode::UnknownTopicOrPartition) } else { Ok(partitions) }
     }
 
-    /// Share coordinators no longer know a partition.
+    /// Marks a partition as uninitialized after its state was deleted from the share coordinator.
     pub fn forget_partition(&mut self, group: &str, partition: &IdPartition) {
         if let Some(group) = self.groups.get_mut(group) {
             group.metadata.initialized.remove(partition);
         }
     }
 
-    /// Forgets a deleted group, and returns its partition of `__consumer_offsets`.
+    /// Removes a deleted group and returns its partition of `__consumer_offsets`.
     pub fn remove(&mut self, group: &str) -> Option<i32> {
         self.groups.remove(group).map(|group| group.partition)
     }
 
-    /// Removes members whose session is over. Returns the groups they were in.
+    /// Removes members whose session has expired. Returns the groups that changed.
     pub fn expire(&mut self, now: Micros, facts: &mut Vec<Fact>) -> Vec<Rc<str>> {
         let mut changed = Vec::new();
         for (name, group) in &mut self.groups {
@@ -345,12 +360,12 @@ impl ShareGroups {
         changed
     }
 
-    /// When the next session may end.
+    /// The earliest session deadline of any member.
     pub fn next_expiry(&self) -> Option<Micros> {
         self.groups.values().flat_map(|group| group.sessions.values()).min().copied()
     }
 
-    /// Forgets a deleted topic. Returns the groups that knew it.
+    /// Removes a deleted topic's partitions from all groups. Returns the groups that changed.
     pub fn forget_topic(&mut self, topic: &str) -> Vec<Rc<str>> {
         let mut changed = Vec::new();
         for (name, group) in &mut self.groups {

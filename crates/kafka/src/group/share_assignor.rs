@@ -1,5 +1,5 @@
-//! The `simple` assignor of share groups: every partition goes to equally many members, and every member gets equally many partitions
-//! (SimpleAssignor). Kafka walks hash maps of random ids here; this goes by name, which is one of the orders it may have.
+//! The `simple` assignor of share groups, which balances both the members per partition and the partitions per member (SimpleAssignor).
+//! Kafka iterates over hash maps of random ids; this iterates by name, which is one of the possible orders.
 
 use crate::record::share::ShareMember;
 use crate::record::{Topic, TopicPartition};
@@ -7,7 +7,7 @@ use crate::sim::SortedMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// Gives each member its target out of the partitions that can be read.
+/// Sets each member's target assignment from the initialized `partitions`.
 pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: &BTreeSet<TopicPartition>) {
     let topics: BTreeSet<Topic> = members.values().flat_map(|member| member.topics.iter().cloned()).collect();
     let mut targets: Vec<BTreeSet<TopicPartition>> = members.values().map(|member| member.target.iter().cloned().collect()).collect();
@@ -28,7 +28,8 @@ pub(super) fn assign(members: &mut SortedMap<Rc<str>, ShareMember>, partitions: 
     }
 }
 
-/// Shares partitions out among members, who keep what they have as far as that is fair. `concerns` tells which of their partitions count.
+/// Distributes `partitions` among `members`, which keep their current partitions up to their quota. `concerns` selects which of their
+/// current partitions are considered.
 fn share_out(
     members: &[usize],
     partitions: &[TopicPartition],
@@ -59,7 +60,7 @@ fn share_out(
         }
         readers.insert(partition, with.len());
     }
-    // Members that have less than their share take turns.
+    // Fill the remaining slots round-robin with members that are below their quota.
     let mut next = 0;
     for (partition, count) in readers {
         for _ in count..sharing {

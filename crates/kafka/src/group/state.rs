@@ -1,33 +1,34 @@
-//! What groups of both protocols have in common: their states, the sessions of their members, and how they are shown.
+//! Types shared by classic and consumer protocol groups: group states, member sessions and descriptions.
 
 use super::effects::Context;
 use crate::record::TopicPartition;
 use crate::record::coordinator::CommittedOffset;
-use crate::timer::GroupTimer;
 use crate::sim::Micros;
+use crate::timer::GroupTimer;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
+/// The state of a group, as DescribeGroups reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupState {
-    /// Without members.
+    /// The group has no members.
     Empty,
-    /// Waits for the members to join.
+    /// The coordinator is waiting for the members to join.
     PreparingRebalance,
-    /// Has a new generation, and waits for the leader's assignment.
+    /// A new generation has started, and the coordinator is waiting for the leader's assignment.
     CompletingRebalance,
-    /// Waits for a new target assignment (KIP-848).
+    /// The group needs a new target assignment (KIP-848).
     Assigning,
     /// Some member doesn't have its target assignment yet (KIP-848).
     Reconciling,
     /// Every member can get its assignment.
     Stable,
-    /// Deleted.
+    /// The group was deleted.
     Dead,
 }
 
 impl GroupState {
-    /// Kafka's name for it.
+    /// Kafka's name for the state.
     pub fn name(self) -> &'static str {
         match self {
             GroupState::Empty => "Empty",
@@ -41,7 +42,7 @@ impl GroupState {
     }
 }
 
-/// When a silent member is removed. There is at most one pending timer for each deadline.
+/// A member's session deadline. `armed` is the time of its pending timer, so that a heartbeat need not schedule a new one.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Session {
     pub(super) deadline: Micros,
@@ -49,7 +50,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// Moves the deadline. A timer that is due earlier notices that itself.
+    /// Sets a new deadline. No timer is scheduled if one is due earlier, because that timer reschedules itself.
     pub(super) fn restart(&mut self, deadline: Micros, timer: GroupTimer, cx: &mut Context) {
         self.deadline = deadline;
         if self.armed.is_none_or(|at| at > deadline) {
@@ -58,9 +59,9 @@ impl Session {
         }
     }
 
-    /// Whether the session is over now that the timer fires. A timer that comes too early is set again.
+    /// Handles the timer and returns whether the session has expired. If the deadline has moved, the timer is rescheduled.
     pub(super) fn is_over(&mut self, timer: GroupTimer, cx: &mut Context) -> bool {
-        // After a broker was paused, its timers come late.
+        // Ignore stale timers. A valid timer can fire late if the broker was paused.
         if self.armed.is_none_or(|at| at > cx.now) {
             return false;
         }
@@ -76,11 +77,12 @@ impl Session {
 /// The progress of a rebalance, for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RebalanceProgress {
-    /// PreparingRebalance or CompletingRebalance; with the consumer protocol Assigning or Reconciling.
+    /// PreparingRebalance or CompletingRebalance for a classic group; Assigning or Reconciling with the consumer protocol.
     pub state: GroupState,
     /// Whether this is the initial delay of a group that was empty (`group.initial.rebalance.delay.ms`).
     pub initial_delay: bool,
-    /// The members that haven't joined yet or, in CompletingRebalance, haven't synced yet; in Reconciling those that must give up partitions.
+    /// The members that the rebalance is waiting for: those that have yet to join, to sync (CompletingRebalance) or to revoke partitions
+    /// (Reconciling).
     pub missing: Vec<Rc<str>>,
     /// Member ids that the coordinator handed out, and that haven't joined yet.
     pub pending: Vec<Rc<str>>,
@@ -93,9 +95,9 @@ pub struct RebalanceProgress {
 pub struct MemberDescription {
     pub member_id: Rc<str>,
     pub client_id: Rc<str>,
-    /// Only static members have one.
+    /// The `group.instance.id` of a static member.
     pub instance_id: Option<Rc<str>>,
-    /// In ascending order. During a rebalance, this is still the previous one.
+    /// The assigned partitions in ascending order. During a rebalance, this is still the previous assignment.
     pub assignment: Vec<TopicPartition>,
 }
 
@@ -103,7 +105,7 @@ pub struct MemberDescription {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupDescription {
     pub state: GroupState,
-    /// The chosen assignor; empty unless the group is Stable.
+    /// The selected assignor. For a classic group it is empty unless the group is Stable.
     pub protocol: Rc<str>,
     pub generation: i32,
     /// Sorted by client id, then member id.

@@ -1,4 +1,4 @@
-//! The second phase of a rebalance: the leader's assignment is written and handed out.
+//! The sync phase of a classic rebalance: writes the leader's assignment and distributes it to the members.
 
 use super::classic_group::ClassicGroup;
 use super::effects::{Context, Purpose};
@@ -11,7 +11,7 @@ use crate::sim::SortedMap;
 use crate::sim::network::Ticket;
 use std::rc::Rc;
 
-/// The response to SyncGroup; with an error, there is no assignment.
+/// Builds a SyncGroup response. The assignment is empty if there is an error.
 pub(super) fn synced(error: ErrorCode, assignment: Opaque) -> GroupResponse {
     GroupResponse::SyncGroup { error, assignment }
 }
@@ -60,7 +60,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Hands out the assignment of a generation once it is written, unless the group has moved on.
+    /// Distributes a generation's assignment once it is written, unless a new rebalance has started.
     pub(super) fn assigned(&mut self, generation: i32, by_member: &SortedMap<Rc<str>, Opaque>, cx: &mut Context) {
         if self.state != GroupState::CompletingRebalance || generation != self.generation {
             return;

@@ -10,17 +10,17 @@ use std::rc::Rc;
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct PendingOffset {
-    /// The partition of `__consumer_offsets` that holds it.
+    /// The partition of `__consumer_offsets` that stores the offset.
     stored_in: i32,
     producer_id: i64,
     pub(super) group: Rc<str>,
     pub(super) partition: TopicPartition,
     pub(super) committed: CommittedOffset,
-    /// A later commit outside the transaction is newer.
+    /// Whether a later non-transactional commit has superseded this offset.
     outdated: bool,
 }
 
-/// They are few, and mostly none.
+/// The offsets of all open transactions. A `Vec` is enough because there are few, and usually none.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct PendingOffsets(Vec<PendingOffset>);
 
@@ -38,7 +38,7 @@ impl PendingOffsets {
         self.0.push(PendingOffset { stored_in, producer_id, group, partition, committed, outdated: false });
     }
 
-    /// Takes note of a commit outside any transaction, or of a deleted offset.
+    /// Supersedes a partition's pending offsets after a non-transactional commit, or drops them if the offset was deleted.
     pub(super) fn note_commit(&mut self, group: &Rc<str>, partition: &TopicPartition, deleted: bool) {
         for pending in self.0.iter_mut().filter(|p| p.group == *group && p.partition == *partition) {
             pending.outdated = true;
@@ -48,12 +48,12 @@ impl PendingOffsets {
         }
     }
 
-    /// Whether the end of a transaction may still change the group's offset of this partition, or of any.
+    /// Whether the group has a pending offset for `partition`, or for any partition if it is `None`.
     pub(super) fn concern(&self, group: &Rc<str>, partition: Option<&TopicPartition>) -> bool {
         self.0.iter().any(|p| p.group == *group && partition.is_none_or(|partition| p.partition == *partition))
     }
 
-    /// Forgets a deleted group, and returns the partitions of its pending offsets.
+    /// Removes the pending offsets of a deleted group and returns their partitions.
     pub(super) fn forget(&mut self, group: &Rc<str>) -> BTreeSet<TopicPartition> {
         let partitions = self.0.iter().filter(|p| p.group == *group).map(|p| p.partition.clone()).collect();
         self.0.retain(|p| p.group != *group);
@@ -74,7 +74,8 @@ impl PendingOffsets {
 }
 
 impl GroupCoordinator {
-    /// The broker has appended the marker that ends a transaction. Its offsets take effect with [`GroupCoordinator::append_done`].
+    /// Registers a transaction marker that the broker has appended. The transaction's offsets take effect when
+    /// [`GroupCoordinator::append_done`] is called with the returned id.
     pub fn end_transaction(&mut self, partition: i32, producer_id: i64, commit: bool) -> AppendId {
         self.next_append += 1;
         let id = AppendId(self.next_append);

@@ -1,4 +1,4 @@
-//! Compacts a log: of the records with the same key only the last one stays (Cleaner).
+//! Log compaction: keeps only the latest record for each key (`Cleaner`).
 
 use super::{CHUNK_BATCHES, Chunk, Log};
 use crate::record::{BatchKind, Opened, RecordBatch, Records};
@@ -6,7 +6,7 @@ use crate::sim::SortedMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// When a topic's logs are compacted, and for how long tombstones stay.
+/// A topic's compaction settings: when logs are compacted, and how long tombstones are kept.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct Compaction {
     /// `min.cleanable.dirty.ratio`, in millionths.
@@ -20,7 +20,7 @@ pub struct Compaction {
 }
 
 impl Log {
-    /// Compacts the log if enough of it is dirty (LogCleanerManager.grabFilthiestCompactedLog). Returns how many records went.
+    /// Compacts the log if enough of it is dirty (`LogCleanerManager.grabFilthiestCompactedLog`). Returns the number of records removed.
     pub fn compact_if_dirty(&mut self, now_ms: i64, last_stable_offset: i64, config: Compaction) -> usize {
         let clean_to = self.clean_to.max(self.start_offset);
         let young = |segment: &super::segment::Segment| config.min_lag_ms > 0 && segment.largest_timestamp_ms > now_ms - config.min_lag_ms;
@@ -63,7 +63,7 @@ impl Log {
                 kept.push(batch.clone());
                 continue;
             }
-            // Sent before the topic was compacted.
+            // A stock client's batch that can't be decoded was sent before compaction was enabled for the topic; keep it.
             if opened.is_none() && matches!(batch.records, Records::Sent(_)) {
                 with_data.insert(batch.producer_id);
                 kept.push(batch.clone());
@@ -113,7 +113,7 @@ impl Log {
         self.sealed = batches.chunks(CHUNK_BATCHES).map(|batches| Rc::new(Chunk::new(batches.to_vec()))).collect();
     }
 
-    /// Compacted segments become one.
+    /// Merges the closed segments before `to` into one.
     fn merge_closed_segments(&mut self, to: i64) {
         let compacted = self.closed.iter().take_while(|segment| segment.base_offset < to).count();
         let end = self.closed.get(compacted).map_or(self.active_segment.base_offset, |next| next.base_offset);
@@ -124,7 +124,7 @@ impl Log {
     }
 }
 
-/// What compaction needs to know of a record.
+/// The fields of a record that compaction needs.
 struct Entry<'a> {
     offset: i64,
     key: Option<&'a [u8]>,
@@ -135,7 +135,7 @@ fn open(batch: &RecordBatch) -> Option<Opened> {
     if let Records::Sent(sent) = &batch.records { sent.open_kept() } else { None }
 }
 
-/// The records of a batch, which is `opened` if a stock client sent it.
+/// The records of a batch. `opened` holds the decoded records if a stock client sent the batch.
 fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a Opened>) -> Vec<Entry<'a>> {
     let simulated = batch.records.simulated().iter().map(|(delta, record)| {
         let key = record.key.as_deref().map(str::as_bytes);
@@ -149,7 +149,7 @@ fn entries<'a>(batch: &'a RecordBatch, opened: Option<&'a Opened>) -> Vec<Entry<
     simulated.chain(sent).collect()
 }
 
-/// The records that stay.
+/// Keeps the records whose flag in `stays` is true.
 fn only(records: &Records, opened: Option<&Opened>, stays: &[bool]) -> Records {
     match (records, opened) {
         (Records::Sent(sent), Some(opened)) => Records::Sent(Rc::new(sent.only(opened, stays))),

@@ -6,10 +6,11 @@ pub const UNDEFINED_EPOCH: i32 = -1;
 
 pub const UNDEFINED_EPOCH_OFFSET: i64 = -1;
 
+/// A leader epoch and the offset at which it starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct EpochEntry {
     pub epoch: i32,
-    /// The offset of its first record.
+    /// The offset of the epoch's first record.
     pub start_offset: i64,
 }
 
@@ -20,7 +21,7 @@ pub struct LeaderEpochCache {
 }
 
 impl LeaderEpochCache {
-    /// The oldest entry comes first.
+    /// All entries, oldest first.
     pub fn entries(&self) -> &[EpochEntry] {
         &self.entries
     }
@@ -44,8 +45,8 @@ impl LeaderEpochCache {
         true
     }
 
-    /// The largest epoch up to `requested` and its end offset, as OffsetsForLeaderEpoch returns them. Both are undefined if the request is
-    /// undefined or newer than every epoch.
+    /// The largest epoch up to `requested`, and its end offset, as OffsetsForLeaderEpoch returns them. Both are -1 if `requested` is -1 or
+    /// newer than every epoch.
     pub fn end_offset_for(&self, requested: i32, log_end_offset: i64) -> (i32, i64) {
         const UNDEFINED: (i32, i64) = (UNDEFINED_EPOCH, UNDEFINED_EPOCH_OFFSET);
         if requested == UNDEFINED_EPOCH {
@@ -66,7 +67,7 @@ impl LeaderEpochCache {
         after.checked_sub(1).and_then(|i| self.entries.get(i)).map(|entry| entry.epoch)
     }
 
-    /// Removes the entries from `end_offset` on, even if the log itself is no longer than that.
+    /// Removes the entries that start at or after `end_offset`, even if the log itself doesn't extend beyond that offset.
     pub fn truncate_from_end(&mut self, end_offset: i64) {
         if end_offset >= 0 {
             self.entries.retain(|entry| entry.start_offset < end_offset);

@@ -16,33 +16,33 @@ use serde::{Deserialize, Serialize};
 use shared::Computed;
 use std::rc::Rc;
 
-/// How many batches a chunk holds. Snapshots share chunks, so this number affects speed alone.
+/// The number of batches in a chunk. Snapshots share chunks, so this affects only performance.
 const CHUNK_BATCHES: usize = 128;
 
-/// A part of the log that never changes, so snapshots can share it. Chunks have nothing to do with Kafka's segments.
+/// An immutable run of batches that snapshots can share. Chunks are unrelated to Kafka's segments.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Chunk {
     batches: Vec<Rc<RecordBatch>>,
     computed: Computed,
 }
 
-/// The topic's configuration of when a log flushes by itself.
+/// The topic configuration that determines when an append flushes the log.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct FlushPolicy {
     /// `flush.messages`: flush as soon as this many records are only in the page cache.
     pub messages: i64,
     /// `segment.bytes`: a full segment is flushed when the next one begins.
     pub segment_bytes: i64,
-    /// `segment.ms`: likewise, an old one.
+    /// `segment.ms`: a segment that spans more than this is also rolled and flushed.
     pub segment_ms: i64,
 }
 
 impl FlushPolicy {
-    /// Only a clean shutdown flushes.
+    /// A policy under which appends never flush.
     pub const NEVER: FlushPolicy = FlushPolicy { messages: i64::MAX, segment_bytes: i64::MAX, segment_ms: i64::MAX };
 }
 
-/// The log of one replica. What it keeps when its host loses power is what was flushed.
+/// The log of one replica. Only flushed records survive a power loss.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Log {
     start_offset: i64,
@@ -50,22 +50,22 @@ pub struct Log {
     #[serde(skip)]
     sealed: Vec<Rc<Chunk>>,
     active: Vec<Rc<RecordBatch>>,
-    /// The recovery point: everything before it is on disk, not only in the page cache.
+    /// The recovery point: all records before this offset are on disk, not only in the page cache.
     pub flushed_to: i64,
     /// When the log was last flushed or loaded.
     pub flushed_at: Micros,
-    /// The log directory that holds it.
+    /// The log directory that holds this log.
     pub directory: DirectoryId,
     /// Kafka's segments before the active one.
     closed: Vec<Segment>,
     active_segment: Segment,
-    /// Everything before it has been compacted (`cleaner-offset-checkpoint`).
+    /// All records before this offset have been compacted (`cleaner-offset-checkpoint`).
     clean_to: i64,
-    /// When compaction may remove the tombstones or the marker of a batch, by its base offset (KIP-534).
+    /// Maps a batch's base offset to the time in ms when compaction may remove its tombstones or marker (KIP-534).
     delete_horizons: SortedMap<i64, i64>,
     pub epochs: LeaderEpochCache,
     pub producers: ProducerStates,
-    /// Where the log ended when its broker last stored a snapshot of the producers.
+    /// The log end offset at the last producer state snapshot.
     snapshot_at: i64,
 }
 
@@ -92,9 +92,9 @@ impl Log {
         self.epochs.latest_epoch().unwrap_or(-1)
     }
 
-    /// Appends a batch, and takes note of its epoch and producer.
+    /// Appends a batch, and updates the leader epoch cache and the producer state.
     pub fn append(&mut self, batch: Rc<RecordBatch>) {
-        assert!(batch.base_offset >= self.end_offset, "a batch is appended at the log end");
+        assert!(batch.base_offset >= self.end_offset, "a batch must be appended at the log end");
         self.epochs.assign(batch.leader_epoch, batch.base_offset);
         self.producers.replay(&batch);
         self.end_offset = batch.next_offset();
@@ -105,8 +105,8 @@ impl Log {
         }
     }
 
-    /// Appends a batch as a broker does, and flushes as configured: a full segment when the next one begins (UnifiedLog.roll), and once
-    /// enough records wait (UnifiedLog.append).
+    /// Appends a batch and applies the flush policy: a full segment is flushed when it is rolled (`UnifiedLog.roll`), and the log is
+    /// flushed once enough records are unflushed (`UnifiedLog.append`).
     pub fn append_and_flush(&mut self, batch: Rc<RecordBatch>, policy: FlushPolicy) {
         if self.active_segment.is_full_for(&batch, policy.segment_bytes, policy.segment_ms) {
             self.roll();
@@ -118,7 +118,7 @@ impl Log {
         }
     }
 
-    /// The batches from the one that holds `from`, in slices as they are stored.
+    /// The batches from the one that contains offset `from` onwards, as one slice per chunk.
     fn runs(&self, from: i64) -> impl Iterator<Item = &[Rc<RecordBatch>]> {
         // Readers are nearly always at the end.
         let at_end = self.active.first().is_some_and(|b| b.base_offset <= from);
@@ -133,8 +133,8 @@ impl Log {
         self.runs(from).flatten().take_while(move |b| b.base_offset < to)
     }
 
-    /// The first record from an offset on that isn't older than this, with its timestamp. Brokers only tell the batch in which a stock client sent
-    /// it, and this looks inside.
+    /// The offset and timestamp of the first record at or after `from` whose timestamp is at least `timestamp_ms`. Unlike the broker's
+    /// lookup, which only finds a stock client's batch, this decodes the batch.
     pub fn first_since(&self, from: i64, timestamp_ms: i64) -> Option<(i64, i64)> {
         let mut batches = self.batches(from, self.end_offset).filter(|batch| batch.max_timestamp_ms() >= Some(timestamp_ms));
         let batch = batches.next()?;
@@ -142,7 +142,8 @@ impl Log {
         found.map(|(offset, record)| (offset, record.timestamp_ms))
     }
 
-    /// The first of the youngest records before an offset, with its timestamp and leader epoch (ListOffsetsRequest.MAX_TIMESTAMP).
+    /// The offset, timestamp and leader epoch of the first record with the largest timestamp before offset `before`
+    /// (`ListOffsetsRequest.MAX_TIMESTAMP`).
     pub fn youngest(&self, before: i64) -> Option<(i64, i64, i32)> {
         let batches = self.batches(self.start_offset, before);
         let batch = batches.reduce(|a, b| if b.max_timestamp_ms() > a.max_timestamp_ms() { b } else { a })?;
@@ -165,7 +166,8 @@ impl Log {
         out
     }
 
-    /// Truncates the log to end at `offset` (UnifiedLog.truncateTo). If the log is no longer than that, only its epochs are truncated.
+    /// Truncates the log to end at `offset` (`UnifiedLog.truncateTo`). If the log already ends at or before `offset`, only the epoch cache
+    /// is truncated.
     pub fn truncate_to(&mut self, offset: i64) {
         self.epochs.truncate_from_end(offset);
         if offset >= self.end_offset {
@@ -200,7 +202,7 @@ impl Log {
         *self = Log { directory: self.directory, ..Log::starting_at(offset) };
     }
 
-    /// Raises the log start offset (UnifiedLog.maybeIncrementLogStartOffset). The records before it go with their segments.
+    /// Raises the log start offset (`UnifiedLog.maybeIncrementLogStartOffset`). Earlier records are deleted later, with their segments.
     pub fn advance_start_to(&mut self, offset: i64) {
         if offset > self.start_offset {
             self.start_offset = offset.min(self.end_offset);
@@ -208,8 +210,8 @@ impl Log {
         }
     }
 
-    /// Loses what was only in the page cache or, with `keep`, everything from that offset on. The epochs stay as they are: their checkpoint
-    /// file is synced with every write.
+    /// Discards unflushed records or, if `keep` is given, all records from that offset on. The epoch cache is kept, because its checkpoint
+    /// file is synced on every write.
     pub fn lose_power(&mut self, keep: Option<i64>) {
         let epochs = self.epochs.clone();
         self.truncate_to(keep.unwrap_or(self.flushed_to).max(self.start_offset));
@@ -225,7 +227,8 @@ impl Log {
         self.flushed_to = self.end_offset;
     }
 
-    /// Closes the log when its broker stops. The next process knows of its producers what the snapshot has (UnifiedLog.close).
+    /// Flushes the log and snapshots the producer state at shutdown. After a restart, only the state in the snapshot is known
+    /// (`UnifiedLog.close`).
     pub fn close(&mut self) {
         self.flush();
         self.snapshot_at = self.end_offset;
@@ -233,7 +236,7 @@ impl Log {
     }
 
     fn rebuild_producers(&mut self) {
-        // Truncation deletes the snapshots of what is gone.
+        // Truncation deletes snapshots beyond the new log end.
         if self.snapshot_at > self.end_offset {
             self.snapshot_at = 0;
         }

@@ -1,5 +1,5 @@
-//! What a log knows about idempotent producers and their transactions, in order to refuse gaps, recognise duplicates, and tell what is decided
-//! (ProducerStateManager).
+//! A log's state for idempotent and transactional producers, used to reject sequence gaps, detect duplicates and track open transactions
+//! (`ProducerStateManager`).
 
 use crate::errors::ErrorCode;
 use crate::record::coordinator::ProducerIdAndEpoch;
@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 /// How many batches are remembered for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN).
 pub const NUM_BATCHES_TO_RETAIN: usize = 5;
 
-/// A batch in the log.
+/// The sequence numbers and offsets of a batch in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BatchMetadata {
     pub first_sequence: i32,
@@ -20,7 +20,7 @@ pub struct BatchMetadata {
     pub last_offset: i64,
 }
 
-/// What the log knows about one producer.
+/// One producer's state in a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ProducerState {
     pub epoch: i16,
@@ -29,46 +29,46 @@ pub struct ProducerState {
     /// The offset of the last record or marker.
     pub last_offset: i64,
     pub last_timestamp_ms: i64,
-    /// The start of its open transaction, if there is one.
+    /// The first offset of the producer's open transaction, if any.
     pub current_transaction_first_offset: Option<i64>,
-    /// The epoch of the transaction coordinator that wrote its last marker, or -1.
+    /// The epoch of the transaction coordinator that wrote the producer's last marker, or -1.
     pub coordinator_epoch: i32,
 }
 
-/// A transaction that has its marker.
+/// A transaction whose commit or abort marker is in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Ended {
     producer_id: i64,
     first_offset: i64,
-    /// The marker's.
+    /// The offset of the marker.
     last_offset: i64,
 }
 
-/// What to do with a producer's batch.
+/// The result of validating a batch against its producer's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppendCheck {
-    /// The log needs it.
+    /// The batch is new and may be appended.
     Append,
-    /// The log already holds it: return these offsets and append nothing.
+    /// The log already has the batch: return these offsets and append nothing.
     Duplicate { base_offset: i64, last_offset: i64 },
-    /// With INVALID_PRODUCER_EPOCH or OUT_OF_ORDER_SEQUENCE_NUMBER.
+    /// The batch is rejected with INVALID_PRODUCER_EPOCH or OUT_OF_ORDER_SEQUENCE_NUMBER.
     Refused(ErrorCode),
 }
 
-/// The producers of one partition by id. They follow from the batches in the log alone, so a truncation rebuilds them from what is left.
+/// The state of a partition's producers, by producer id. It is derived from the log's batches, so it is rebuilt after a truncation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ProducerStates {
     producers: SortedMap<i64, ProducerState>,
     /// The first offsets of the open transactions, ascending.
     open: Vec<i64>,
-    /// Transactions whose markers may not be below the high watermark yet, by marker.
+    /// Completed transactions whose markers may not be below the high watermark yet, sorted by marker offset.
     ended: Vec<Ended>,
-    /// All aborted transactions, by marker (AbortedTxn).
+    /// All aborted transactions, sorted by marker offset (`AbortedTxn`).
     aborted: Vec<Ended>,
 }
 
 impl ProducerStates {
-    /// The producers of these batches.
+    /// Builds the producer state by replaying these batches.
     pub fn rebuilt<'a>(batches: impl IntoIterator<Item = &'a RecordBatch>) -> Self {
         let mut states = ProducerStates::default();
         for batch in batches {
@@ -85,17 +85,18 @@ impl ProducerStates {
         self.producers.iter().map(|(id, state)| (*id, state))
     }
 
-    /// Whether a batch may be appended (ProducerAppendInfo). Batches without a producer id always may.
+    /// Validates a batch's producer epoch and sequence numbers (`ProducerAppendInfo`). Data batches without a producer id always pass.
     pub fn check(&self, batch: &RecordBatch) -> AppendCheck {
         let (first, last) = (batch.base_sequence, batch.last_sequence());
-        // Each transaction begins at 0, so the topic is not the one that the transaction began with (KIP-890).
+        // Each transaction starts at sequence 0. A higher first sequence without earlier batches means that the transaction began on a
+        // different topic (KIP-890).
         let joins_late = batch.kind == BatchKind::Transactional && first > 0;
         let known = match self.producers.get(&batch.producer_id) {
             Some(known) if batch.producer_id != NO_PRODUCER_ID => known,
             _ if joins_late => return AppendCheck::Refused(ErrorCode::OutOfOrderSequenceNumber),
             _ => return AppendCheck::Append,
         };
-        // What a group coordinator writes in a transaction has no sequence numbers.
+        // A group coordinator's transactional batches have no sequence numbers.
         let numbered = first >= 0;
         if numbered
             && batch.producer_epoch == known.epoch
@@ -124,8 +125,8 @@ impl ProducerStates {
         self.get(producer.id).is_some_and(|known| known.epoch == producer.epoch && known.current_transaction_first_offset.is_some())
     }
 
-    /// Why a marker must not be appended (ProducerAppendInfo.appendEndTxnMarker). Each transaction ends in an epoch of its own, so `strict`
-    /// refuses a marker that comes too late and would end the next one (KIP-1228).
+    /// The error for a marker that must not be appended, if any (`ProducerAppendInfo.appendEndTxnMarker`). Each transaction ends in its own
+    /// epoch, so `strict` rejects a late marker that would end the next transaction (KIP-1228).
     pub fn refuses_marker(&self, producer: ProducerIdAndEpoch, coordinator_epoch: i32, strict: bool) -> Option<ErrorCode> {
         let known = self.get(producer.id)?;
         let late = strict && producer.epoch == known.epoch && known.current_transaction_first_offset.is_some();
@@ -148,14 +149,14 @@ impl ProducerStates {
         overlapping.map(|ended| (ended.producer_id, ended.first_offset)).collect()
     }
 
-    /// Forgets which transactions ended below the high watermark.
+    /// Drops the completed transactions whose markers are below the high watermark.
     pub fn note_high_watermark(&mut self, high_watermark: i64) {
         if self.ended.first().is_some_and(|ended| ended.last_offset < high_watermark) {
             self.ended.retain(|ended| ended.last_offset >= high_watermark);
         }
     }
 
-    /// Takes note of a batch that the log holds, without checking it.
+    /// Updates the state with a batch that is in the log, without validating the batch.
     pub fn replay(&mut self, batch: &RecordBatch) {
         if batch.producer_id == NO_PRODUCER_ID {
             return;
@@ -210,7 +211,7 @@ impl ProducerStates {
         });
     }
 
-    /// Forgets what a snapshot doesn't have: all batches of a producer but the last (ProducerStateManager.writeSnapshot).
+    /// Keeps only each producer's last batch, as a snapshot does (`ProducerStateManager.writeSnapshot`).
     pub fn keep_last_batches(&mut self) {
         for (_, state) in self.producers.iter_mut() {
             state.batches.drain(..state.batches.len().saturating_sub(1));

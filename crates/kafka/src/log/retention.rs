@@ -3,7 +3,7 @@
 use super::Log;
 use super::segment::Segment;
 
-/// Which old segments a topic's configuration lets go.
+/// A topic's retention settings.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct Retention {
     /// Whether `cleanup.policy` contains `delete`.
@@ -15,7 +15,7 @@ pub struct Retention {
 }
 
 impl Log {
-    /// Deletes the segments that are too old, that make the log too large, or that lie before its start.
+    /// Deletes the segments that exceed the retention time or size, or that end before the log start offset.
     pub fn delete_old_segments(&mut self, now_ms: i64, high_watermark: i64, retention: Retention) {
         let start = self.start_offset;
         self.delete_segments(high_watermark, |_, end, is_active| !is_active && end <= start);
@@ -34,7 +34,7 @@ impl Log {
         }
     }
 
-    /// Deletes segments from the oldest on, as long as `may_go` agrees to one with its end, and whether it is the active one.
+    /// Deletes segments, oldest first, while `may_go(segment, end_offset, is_active)` returns true. Stops at the high watermark.
     fn delete_segments(&mut self, high_watermark: i64, mut may_go: impl FnMut(&Segment, i64, bool) -> bool) {
         let mut gone = 0;
         let segments: Vec<Segment> = self.segments().copied().collect();

@@ -1,10 +1,10 @@
-//! Kafka's own segments of a log, which decide what is flushed, deleted and compacted (LogSegment).
+//! Kafka's log segments, the unit of flushing, deletion and compaction (`LogSegment`).
 
 use super::Log;
 use crate::record::RecordBatch;
 use serde::{Deserialize, Serialize};
 
-/// What a log needs to know of a segment. Its records are stored elsewhere.
+/// A segment's metadata. Its records are stored in the log's chunks.
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Segment {
     pub(super) base_offset: i64,
@@ -25,7 +25,7 @@ impl Segment {
         self.largest_timestamp_ms = self.largest_timestamp_ms.max(timestamp_ms);
     }
 
-    /// Whether this batch belongs into the next segment (LogSegment.shouldRoll).
+    /// Whether a new segment must be rolled before appending this batch (`LogSegment.shouldRoll`).
     pub(super) fn is_full_for(&self, batch: &RecordBatch, segment_bytes: i64, segment_ms: i64) -> bool {
         let is_old = self.first_timestamp_ms.is_some_and(|first| largest_timestamp_ms(batch) - first > segment_ms);
         is_old || self.bytes > 0 && self.bytes + i64::from(batch.size_bytes()) > segment_bytes
@@ -42,7 +42,7 @@ impl Log {
         self.closed.iter().chain([&self.active_segment])
     }
 
-    /// The first offset that is still on the disk. After DeleteRecords the log can start later.
+    /// The first offset that is still on disk. After DeleteRecords, the log start offset can be higher.
     pub fn first_offset(&self) -> i64 {
         self.segments().next().map_or(0, |segment| segment.base_offset)
     }
@@ -54,7 +54,7 @@ impl Log {
         self.closed.push(std::mem::replace(&mut self.active_segment, next));
     }
 
-    /// Describes the segment from `base_offset` to `end` anew, after its records changed.
+    /// Recomputes the metadata of the segment from `base_offset` to `end`, after its records changed.
     pub(super) fn measure(&self, base_offset: i64, end: i64) -> Segment {
         let mut segment = Segment::starting_at(base_offset);
         self.batches(base_offset, end).for_each(|batch| segment.add(batch));

@@ -1,4 +1,4 @@
-//! What the logs of a cluster have in common, so that a stored world has it once: replicas hold the same batches.
+//! Deduplicates log chunks when a world is stored, since the replicas of a partition hold the same batches.
 
 use super::{Chunk, Log};
 use crate::record::{RecordBatch, Records};
@@ -10,23 +10,24 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
+/// The chunks of all logs in a cluster, with each distinct chunk serialized once.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct SharedChunks {
-    /// The batches of each.
+    /// The serialized batches of each distinct chunk.
     chunks: Vec<Bytes>,
-    /// For each log the chunks that it had.
+    /// For each log, the indices of its chunks in `chunks`.
     logs: Vec<Vec<u32>>,
 }
 
-/// What was computed from the batches of a chunk. They never change, so a server that looks at millions of them now and then does it only once.
+/// Cached serialization and hash of a chunk. Chunks are immutable, so a server with millions of batches computes these only once.
 #[derive(Debug, Default)]
 pub(super) struct Computed {
     stored: OnceCell<Bytes>,
-    /// `None` if it depends on the instant: records of simulated clients have timestamps.
+    /// `None` if the hash depends on the current time, because records of simulated clients have timestamps.
     hash: OnceCell<Option<u64>>,
 }
 
-/// It only repeats what the chunk has.
+/// The cache is derived from the chunk's batches, so it doesn't affect equality.
 impl PartialEq for Computed {
     fn eq(&self, _: &Computed) -> bool {
         true
@@ -51,10 +52,10 @@ impl Hash for Chunk {
 }
 
 impl SharedChunks {
-    /// Takes the chunks out of logs that are to be stored.
+    /// Moves the chunks out of logs that are about to be serialized.
     pub fn take_from<'a>(logs: impl Iterator<Item = &'a mut Log>) -> SharedChunks {
         let (mut chunks, mut places): (Vec<Rc<Chunk>>, Vec<Vec<u32>>) = (Vec::new(), Vec::new());
-        // By the first of their batches.
+        // Chunk indices, keyed by the address of the chunk's first batch.
         let mut known = BTreeMap::new();
         for log in logs {
             let place = |chunk: Rc<Chunk>| {
@@ -72,7 +73,7 @@ impl SharedChunks {
         SharedChunks { chunks: chunks.iter().map(|chunk| chunk.stored()).collect(), logs: places }
     }
 
-    /// Puts them back into the same logs; `None` if some are missing or damaged.
+    /// Restores the chunks to the same logs, in the same order. Returns `None` if chunks are missing or corrupt.
     pub fn put_into<'a>(&self, logs: impl Iterator<Item = &'a mut Log>) -> Option<()> {
         let read = |stored: &Bytes| postcard::from_bytes(stored).ok().map(|batches| Rc::new(Chunk::new(batches)));
         let chunks: Vec<Rc<Chunk>> = self.chunks.iter().map(read).collect::<Option<_>>()?;
@@ -94,7 +95,7 @@ impl Chunk {
     }
 
     fn stored(&self) -> Bytes {
-        let store = || postcard::to_allocvec(&self.batches).expect("all batches can be stored").into();
+        let store = || postcard::to_allocvec(&self.batches).expect("record batches are always serializable").into();
         self.computed.stored.get_or_init(store).clone()
     }
 }

@@ -1,4 +1,4 @@
-//! The records of the metadata log, and the image of the cluster that they add up to.
+//! The records of the metadata log, and the cluster image built by applying them.
 
 pub mod registration;
 pub mod znodes;
@@ -12,15 +12,16 @@ use std::rc::Rc;
 /// A record of `__cluster_metadata`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum MetadataRecord {
-    /// LeaderChangeMessage, a control record: a new leader begins its epoch with it, and learns what is committed once it is.
+    /// LeaderChangeMessage: the control record with which a new leader starts its epoch. Once it is committed, the leader knows the high
+    /// watermark.
     LeaderChange { leader: i32 },
     /// RegisterBrokerRecord. The broker's epoch is the offset of this record.
     RegisterBroker { broker: i32, incarnation: u64, rack: Option<Rc<str>>, epoch: i64, directories: Rc<[DirectoryId]> },
     /// UnregisterBrokerRecord.
     UnregisterBroker { broker: i32 },
-    /// BrokerRegistrationChangeRecord, about fencing and controlled shutdown.
+    /// BrokerRegistrationChangeRecord for fencing and controlled shutdown.
     BrokerRegistrationChange { broker: i32, fenced: bool, in_controlled_shutdown: bool },
-    /// BrokerRegistrationChangeRecord, about the log directories that are online.
+    /// BrokerRegistrationChangeRecord for the online log directories.
     BrokerDirectories { broker: i32, directories: Rc<[DirectoryId]> },
     /// TopicRecord.
     Topic { topic: Topic, id: TopicId },
@@ -43,7 +44,7 @@ pub enum MetadataRecord {
 pub struct MetadataBatch {
     /// The offset of the first record.
     pub base_offset: i64,
-    /// The quorum's epoch in which they were written.
+    /// The quorum epoch in which the batch was written.
     pub epoch: i32,
     /// Never empty.
     pub records: Rc<[MetadataRecord]>,
@@ -71,7 +72,7 @@ pub struct BrokerRegistration {
 }
 
 impl BrokerRegistration {
-    /// Whether its replicas can lead and join ISRs (BrokerRegistration, ClusterControlManager.isActive).
+    /// Whether the broker's replicas can lead and join ISRs (`BrokerRegistration`, `ClusterControlManager.isActive`).
     pub fn is_active(&self) -> bool {
         !self.fenced && !self.in_controlled_shutdown
     }
@@ -81,7 +82,7 @@ impl BrokerRegistration {
         directory == DirectoryId::UNASSIGNED || self.directories.is_empty() || self.directories.contains(&directory)
     }
 
-    /// Where a new replica goes: known only if the broker has a single directory (ClusterControlManager.defaultDir).
+    /// The directory for a new replica, which is known only if the broker has a single directory (`ClusterControlManager.defaultDir`).
     pub fn default_directory(&self) -> DirectoryId {
         if let [only] = self.directories[..] { only } else { DirectoryId::UNASSIGNED }
     }
@@ -91,15 +92,15 @@ impl BrokerRegistration {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TopicImage {
     pub id: TopicId,
-    /// The partitions, from 0.
+    /// The partitions, indexed by partition number.
     pub partitions: Vec<Rc<PartitionRegistration>>,
 }
 
-/// What a configuration belongs to.
+/// The entity that a dynamic configuration applies to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum ConfigResource {
     Topic(Topic),
-    /// One broker, or the default for all.
+    /// One broker, or with `None` the default for all brokers.
     Broker(Option<i32>),
     /// A consumer group or share group.
     Group(Rc<str>),
@@ -115,7 +116,7 @@ pub struct MetadataImage {
     pub end_offset: i64,
     pub brokers: SortedMap<i32, BrokerRegistration>,
     pub topics: SortedMap<Topic, TopicImage>,
-    /// Shared between images until it changes.
+    /// The dynamic configurations, shared between images (copy on write).
     pub configs: Rc<ConfigurationsImage>,
     pub next_producer_id: i64,
 }
@@ -147,7 +148,7 @@ impl MetadataImage {
         of(Some(broker)).or_else(|| of(None))
     }
 
-    /// Sets a configuration, or removes it.
+    /// Sets a configuration value, or removes it if `value` is `None`.
     fn set_config(&mut self, resource: &ConfigResource, name: &Rc<str>, value: Option<&Rc<str>>) {
         let configs = Rc::make_mut(&mut self.configs).entry(resource.clone()).or_default();
         match value {

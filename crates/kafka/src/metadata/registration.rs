@@ -3,7 +3,7 @@
 use crate::record::DirectoryId;
 use serde::{Deserialize, Serialize};
 
-/// The leader of an offline partition.
+/// The leader id of a partition that has no leader.
 pub const NO_LEADER: i32 = -1;
 
 /// Whether the leader still has to recover from an unclean election (KIP-704).
@@ -39,7 +39,7 @@ pub struct PartitionRegistration {
     pub leader_recovery_state: LeaderRecoveryState,
 }
 
-/// A PartitionChangeRecord: what is `None` stays as it is.
+/// A PartitionChangeRecord. Fields that are `None` are unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartitionChange {
     pub replicas: Option<Vec<i32>>,
@@ -49,7 +49,7 @@ pub struct PartitionChange {
     pub last_known_elr: Option<Vec<i32>>,
     pub adding_replicas: Option<Vec<i32>>,
     pub removing_replicas: Option<Vec<i32>>,
-    /// Raises the leader epoch even if the leader stays the same.
+    /// Setting this increments the leader epoch, even if the leader stays the same.
     pub leader: Option<i32>,
     pub leader_recovery_state: Option<LeaderRecoveryState>,
 }

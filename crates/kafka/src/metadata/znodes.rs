@@ -9,16 +9,17 @@ use crate::record::{Topic, TopicId, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The epochs of a partition whose state node doesn't exist yet.
+/// The leader epoch and partition epoch of a partition whose state node doesn't exist yet.
 pub const NO_STATE: i32 = -1;
 
+/// A write to ZooKeeper by the controller. Each variant names the path that it changes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkWrite {
-    /// `/brokers/topics/T`: a new topic, or more partitions; they have no state yet.
+    /// `/brokers/topics/T`: a new topic or additional partitions, which have no state node yet.
     Topic { topic: Topic, id: TopicId, assignments: Vec<Vec<i32>> },
     /// `/brokers/topics/T`: the assignment of one partition.
     Assignment { partition: TopicPartition, replicas: Vec<i32>, adding: Vec<i32>, removing: Vec<i32> },
-    /// `/brokers/topics/T/partitions/P/state`, only if it has this version; [`NO_STATE`] creates it.
+    /// `/brokers/topics/T/partitions/P/state`, conditional on the node having `version`. [`NO_STATE`] creates the node.
     State { partition: TopicPartition, version: i32, leader: i32, leader_epoch: i32, isr: Vec<i32>, recovery: LeaderRecoveryState },
     /// `/admin/delete_topics/T`.
     DeleteTopic { topic: Topic },
@@ -90,7 +91,7 @@ fn slot<'a>(image: &'a mut MetadataImage, partition: &TopicPartition) -> Option<
     image.topics.get_mut(&partition.topic)?.partitions.get_mut(index)
 }
 
-/// A broker as `/brokers/ids` describes it: whoever has a node there is alive.
+/// Builds the registration of a broker in `/brokers/ids`. A broker with a node there is alive, so it is never fenced.
 pub fn registration(session: u64, epoch: i64, rack: Option<Rc<str>>) -> BrokerRegistration {
     BrokerRegistration { incarnation: session, epoch, rack, fenced: false, in_controlled_shutdown: false, directories: Rc::from([]) }
 }

@@ -1,4 +1,4 @@
-//! The requests and responses between the members of a classic group and their coordinator.
+//! The requests and responses between the members of a consumer group and their coordinator.
 
 use super::Api;
 use crate::errors::ErrorCode;
@@ -11,18 +11,18 @@ use std::rc::Rc;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct JoinedMember {
     pub member_id: Rc<str>,
-    /// Only static members have one.
+    /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
     pub subscription: Opaque,
 }
 
-/// A member that joins or rejoins a group of the classic protocol.
+/// A request to join or rejoin a group with the classic protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct JoinGroup {
     pub group: Rc<str>,
-    /// Empty until the coordinator has assigned one.
+    /// Empty until the coordinator has assigned a member id.
     pub member_id: Rc<str>,
-    /// Only static members have one.
+    /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
     pub client_id: Rc<str>,
     pub session_timeout_ms: i32,
@@ -30,7 +30,7 @@ pub struct JoinGroup {
     pub protocol_type: Rc<str>,
     /// The assignors, the preferred one first, each with the member's subscription.
     pub protocols: Vec<(Rc<str>, Opaque)>,
-    /// The version of the request tells what the client understands.
+    /// The API version, which determines the features that the client supports.
     pub version: i16,
 }
 
@@ -43,13 +43,13 @@ impl JoinGroup {
         self.version >= 4 && self.instance_id.is_none()
     }
 
-    /// Whether a leader can be told that the assignment stays as it is (JoinGroupRequest.supportsSkippingAssignment).
+    /// Whether the group leader can be told to skip computing an assignment (`JoinGroupRequest.supportsSkippingAssignment`).
     pub fn can_skip_assignment(&self) -> bool {
         self.version >= 9
     }
 }
 
-/// A member that leaves. A static one can be named by its instance id alone.
+/// A member in a LeaveGroup request. A static member can be identified by its instance id alone.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LeavingMember {
     pub member_id: Rc<str>,
@@ -63,7 +63,7 @@ pub struct OffsetAndMetadata {
     pub offset: i64,
     /// The epoch of the last record read, or -1.
     pub leader_epoch: i32,
-    /// What the application notes with it.
+    /// Application-defined metadata stored with the offset.
     pub metadata: Option<Rc<str>>,
 }
 
@@ -73,7 +73,7 @@ impl OffsetAndMetadata {
     }
 }
 
-/// A heartbeat of the consumer protocol (KIP-848). It leaves out what hasn't changed since the last one.
+/// A heartbeat of the consumer protocol (KIP-848). Fields that are unchanged since the last heartbeat are `None`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConsumerGroupHeartbeat {
     pub group: Rc<str>,
@@ -81,27 +81,29 @@ pub struct ConsumerGroupHeartbeat {
     pub member_id: Rc<str>,
     /// 0 to join, -1 to leave, -2 for a static member that will be back.
     pub epoch: i32,
-    /// Only static members have one.
+    /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
     pub client_id: Rc<str>,
     pub rebalance_timeout_ms: Option<i32>,
-    /// The subscribed topics, in ascending order, with those that match the regular expression.
+    /// The subscribed topics in ascending order, including those that match `regex`.
     pub topics: Option<Vec<Rc<str>>>,
-    /// The member's regular expression, or an empty one. Whoever serves stock clients finds the topics that match it.
+    /// The member's subscription pattern, which may be empty. The server for stock clients resolves it to topics.
     pub regex: Option<Rc<str>>,
     /// `group.remote.assignor`.
     pub assignor: Option<Rc<str>>,
-    /// The partitions that it has.
+    /// The partitions that the member currently owns.
     pub owned: Option<Vec<TopicPartition>>,
 }
 
+/// A request to a group coordinator, or to find one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupRequest {
     /// Asks which broker coordinates the group.
     FindCoordinator { group: Rc<str> },
-    /// Joins or rejoins.
+    /// Joins or rejoins a classic group.
     JoinGroup(JoinGroup),
-    /// Asks for the assignment; the group's leader also sends it. Since version 5, members name the type and the assignor they count on.
+    /// Requests the member's assignment; the group leader also sends all assignments. Since version 5, it includes the expected protocol
+    /// type and assignor.
     SyncGroup {
         group: Rc<str>,
         generation: i32,
@@ -113,9 +115,9 @@ pub enum GroupRequest {
     },
     /// Keeps the session alive.
     Heartbeat { group: Rc<str>, generation: i32, member_id: Rc<str>, instance_id: Option<Rc<str>> },
-    /// Joins, reports to and leaves a group with the consumer protocol.
+    /// Joins, heartbeats to or leaves a group that uses the consumer protocol.
     ConsumerGroupHeartbeat(Box<ConsumerGroupHeartbeat>),
-    /// Takes members out of the group.
+    /// Removes members from the group.
     LeaveGroup { group: Rc<str>, members: Vec<LeavingMember> },
     /// Commits offsets. Consumers outside a group send generation -1 and no member id.
     OffsetCommit {
@@ -127,7 +129,7 @@ pub enum GroupRequest {
         retention_ms: Option<i64>,
         offsets: Vec<(TopicPartition, OffsetAndMetadata)>,
     },
-    /// Commits offsets together with a transaction, on behalf of a member of this generation, or of nobody (-1).
+    /// Commits offsets as part of a transaction. `generation` is -1 if the commit is not on behalf of a group member.
     TxnOffsetCommit {
         id: Rc<str>,
         producer: ProducerIdAndEpoch,
@@ -139,8 +141,8 @@ pub enum GroupRequest {
         adds_partition: bool,
         offsets: Vec<(TopicPartition, OffsetAndMetadata)>,
     },
-    /// Asks for committed offsets, or with no partitions for all. Members of the consumer protocol send their id and epoch. Without
-    /// `require_stable`, offsets count that an open transaction may still change (KIP-447).
+    /// Fetches committed offsets; all of them if `partitions` is `None`. Members using the consumer protocol send their id and epoch.
+    /// Without `require_stable`, the response may include offsets that an open transaction can still change (KIP-447).
     OffsetFetch { group: Rc<str>, member: Option<(Rc<str>, i32)>, require_stable: bool, partitions: Option<Vec<TopicPartition>> },
     /// Deletes committed offsets.
     OffsetDelete { group: Rc<str>, partitions: Vec<TopicPartition> },
@@ -166,7 +168,7 @@ impl GroupRequest {
         }
     }
 
-    /// The group whose coordinator gets it; `None` if that is still to be found.
+    /// The group whose coordinator receives the request; `None` for FindCoordinator.
     pub fn group(&self) -> Option<&Rc<str>> {
         match self {
             GroupRequest::FindCoordinator { .. } => None,
@@ -185,7 +187,8 @@ impl GroupRequest {
 }
 
 impl GroupResponse {
-    /// The same response, which only tells of an error now.
+    /// Returns an error response of the same type. Only JoinGroup, LeaveGroup, OffsetDelete and ConsumerGroupHeartbeat responses are
+    /// changed.
     pub fn with_error(&self, error: ErrorCode) -> GroupResponse {
         match self {
             GroupResponse::ConsumerGroupHeartbeat { .. } => {
@@ -207,6 +210,7 @@ impl GroupResponse {
     }
 }
 
+/// The response to a [`GroupRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupResponse {
     /// The coordinator, or -1 with an error.
@@ -229,7 +233,7 @@ pub enum GroupResponse {
         error: ErrorCode,
         assignment: Opaque,
     },
-    /// Whether the member may carry on as it is.
+    /// An error means that the member can't continue in its current generation.
     Heartbeat {
         error: ErrorCode,
     },

@@ -1,4 +1,5 @@
-//! The requests and responses between nodes, reduced to what the simulation acts on. Nodes know nothing else about each other.
+//! The requests and responses between nodes, reduced to the fields that the simulation uses. They are the only way for nodes to learn about
+//! each other.
 
 mod api;
 pub mod group;
@@ -19,14 +20,14 @@ use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 use transaction::TransactionRequest;
 
-/// How a call ended without a response (NetworkClient).
+/// The reason why a call failed without a response (`NetworkClient`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Broken {
     /// No connection could be made, so the request was never sent. It is safe to try again.
     Unreachable,
-    /// The connection closed after the request was sent: NETWORK_EXCEPTION. Nobody knows whether it took effect.
+    /// The connection closed after the request was sent (NETWORK_EXCEPTION). The request may or may not have taken effect.
     Disconnected,
-    /// A request on the connection timed out: REQUEST_TIMED_OUT. Nobody knows whether it took effect.
+    /// A request on the connection timed out (REQUEST_TIMED_OUT). The request may or may not have taken effect.
     TimedOut,
 }
 
@@ -43,7 +44,7 @@ pub enum Isolation {
     LastStable,
 }
 
-/// A broker with its epoch, which tells its present registration from earlier ones (KIP-903).
+/// A broker id with its broker epoch, which distinguishes the current registration from earlier ones (KIP-903).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BrokerEpoch {
     pub id: i32,
@@ -51,6 +52,7 @@ pub struct BrokerEpoch {
     pub epoch: i64,
 }
 
+/// One partition in a Fetch request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchPartition {
     pub partition: TopicPartition,
@@ -64,28 +66,30 @@ pub struct FetchPartition {
     pub log_start_offset: i64,
 }
 
+/// A Fetch request from a follower or a consumer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchRequest {
     /// The follower; `None` for a consumer.
     pub replica: Option<BrokerEpoch>,
     /// How long the leader may wait for data.
     pub max_wait: Micros,
-    /// How many bytes the leader waits for.
+    /// The minimum number of bytes that the leader waits for.
     pub min_bytes: i32,
-    /// The limit for the whole response.
+    /// The size limit for the whole response.
     pub max_bytes: i32,
-    /// The limit for each partition.
+    /// The size limit for each partition.
     pub partition_max_bytes: i32,
     pub isolation: Isolation,
     /// A consumer's `client.rack` (KIP-392).
     pub rack: Option<Rc<str>>,
-    /// 0 begins a fetch session. Later requests go on with it, and name only what has changed (KIP-227).
+    /// 0 starts a fetch session. Later requests in the session list only the partitions that changed (KIP-227).
     pub session_epoch: i32,
     pub partitions: Vec<FetchPartition>,
     /// Partitions of the session that are no longer fetched.
     pub forgotten: Vec<TopicPartition>,
 }
 
+/// One partition in a Fetch response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchedPartition {
     pub partition: TopicPartition,
@@ -115,54 +119,59 @@ pub enum OffsetQuery {
     At(i64),
 }
 
+/// A broker in a Metadata response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BrokerInfo {
     pub id: i32,
     pub rack: Option<Rc<str>>,
 }
 
+/// A partition in a Metadata response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartitionMetadata {
     /// LEADER_NOT_AVAILABLE if there is no leader.
     pub error: ErrorCode,
     pub partition: i32,
-    /// -1 if there is none.
+    /// The leader's broker id, or -1 if there is no leader.
     pub leader: i32,
     pub leader_epoch: i32,
     pub replicas: Vec<i32>,
     pub isr: Vec<i32>,
 }
 
+/// A topic in a Metadata response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TopicMetadata {
     pub error: ErrorCode,
     pub topic: Topic,
     pub topic_id: TopicId,
-    /// In ascending order.
+    /// Sorted by partition number.
     pub partitions: Vec<PartitionMetadata>,
 }
 
+/// The response to a Metadata request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct MetadataResponse {
     /// The live brokers, as far as the responding broker knows.
     pub brokers: Vec<BrokerInfo>,
     /// The controller of a ZooKeeper cluster, or -1.
     pub controller: i32,
-    /// The topics that were asked for.
+    /// The requested topics.
     pub topics: Vec<TopicMetadata>,
 }
 
-/// Where the replicas of a new topic go.
+/// How the replicas of a new topic are assigned to brokers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Placement {
-    /// By the controller's own choice.
+    /// The controller chooses the brokers.
     Automatic { partitions: i32, replication_factor: i16 },
-    /// On these brokers, partition by partition.
+    /// An explicit list of brokers for each partition.
     Manual(Vec<Vec<i32>>),
-    /// As the partitions of another cluster are: leaders, ISRs and all. No request of Kafka's can do this.
+    /// Copies the partition state of another cluster, including leaders and ISRs. Kafka has no such request.
     Existing(Vec<PartitionRegistration>),
 }
 
+/// A topic in a CreateTopics request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct CreatableTopic {
     pub topic: Topic,
@@ -170,11 +179,12 @@ pub struct CreatableTopic {
     pub configs: Configs,
 }
 
+/// The type of election in an ElectLeaders request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ElectionType {
     /// Elect the first assigned replica.
     Preferred,
-    /// Accept a leader outside the ISR if nobody else can lead.
+    /// Accept a leader outside the ISR if no in-sync replica is available.
     Unclean,
 }
 
@@ -188,7 +198,7 @@ pub struct AlterPartitionItem {
     pub new_isr: Vec<BrokerEpoch>,
 }
 
-/// The controller's answer to a proposed ISR change: the partition's present state.
+/// The controller's response to a proposed ISR change, with the partition's current state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AlteredPartition {
     pub partition: TopicPartition,
@@ -200,7 +210,7 @@ pub struct AlteredPartition {
 }
 
 impl AlteredPartition {
-    /// `is` is the present state, or `None` if there is no such partition.
+    /// Builds the result from `current`, the partition's state, which is `None` if the partition doesn't exist.
     pub fn new(partition: &TopicPartition, error: ErrorCode, is: Option<&Rc<PartitionRegistration>>) -> AlteredPartition {
         AlteredPartition {
             partition: partition.clone(),
@@ -213,7 +223,7 @@ impl AlteredPartition {
     }
 }
 
-/// Who leads the controllers' quorum, as far as a node knows.
+/// The epoch and leader of the controller quorum, as known to one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct QuorumLeader {
     pub epoch: i32,
@@ -236,17 +246,19 @@ pub struct FetchMetadata {
     pub max_wait: Micros,
 }
 
+/// The response to a fetch of the metadata log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FetchedMetadata {
     pub error: ErrorCode,
     pub quorum: QuorumLeader,
-    /// -1 with an error.
+    /// The leader's high watermark, or -1 on an error.
     pub high_watermark: i64,
     /// The epoch and end offset where the fetcher's log diverges from the leader's.
     pub diverging: Option<(i32, i64)>,
     pub batches: Vec<MetadataBatch>,
 }
 
+/// A broker's request to register with the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BrokerRegistrationRequest {
     pub broker: i32,
@@ -259,21 +271,22 @@ pub struct BrokerRegistrationRequest {
     pub directories: Rc<[DirectoryId]>,
 }
 
-/// Everything that one node can ask of another. Large, rare contents are boxed, since every request is as large as the largest.
+/// A request from one node to another. Large, rare payloads are boxed, since an enum is as large as its largest variant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request {
     /// Asks for brokers and topics; with no topics, for the brokers alone.
     Metadata { topics: Vec<Topic>, allow_auto_topic_creation: bool },
-    /// Asks what the broker knows. Whoever serves stock clients reads that from the broker's state when the response comes.
+    /// A read-only request from a stock client. When the response arrives, the server for stock clients reads the data from the broker's
+    /// state.
     Inquiry(Inquiry),
-    /// Writes batches; `acks` is -1 (all), 0 or 1. Only transactions have an id.
+    /// Writes batches. `acks` is -1 (all), 0 or 1. `transactional_id` is set only in a transaction.
     Produce {
         transactional_id: Option<Rc<str>>,
         /// Whether leaders add the partitions to the transaction. Before version 12, the producer has done so (KIP-890).
         adds_partitions: bool,
         acks: i16,
         timeout: Micros,
-        /// The topics as the client knows them: one that was created again is another topic (KIP-516).
+        /// The topic ids known to the client. A recreated topic has a new id (KIP-516).
         topic_ids: SortedMap<Topic, TopicId>,
         #[serde(with = "record::recorded")]
         batches: Vec<(TopicPartition, RecordBatch)>,
@@ -282,21 +295,21 @@ pub enum Request {
     Fetch(FetchRequest),
     /// Looks up offsets; each partition comes with the client's leader epoch, or -1.
     ListOffsets { isolation: Isolation, partitions: Vec<(TopicPartition, i32, OffsetQuery)> },
-    /// Asks where an epoch ends; each partition comes with the client's leader epoch and the epoch in question.
+    /// Asks for an epoch's end offset. Each entry is (partition, the client's current leader epoch, the requested epoch).
     OffsetForLeaderEpoch { partitions: Vec<(TopicPartition, i32, i32)> },
     /// Asks for a producer id.
     InitProducerId,
-    /// Concerns a consumer group.
+    /// A request to a group coordinator.
     Group(group::GroupRequest),
-    /// Concerns a transaction.
+    /// A request about a transaction.
     Transaction(transaction::TransactionRequest),
-    /// Concerns a share group.
+    /// A request about a share group.
     Share(share::ShareRequest),
-    /// Comes from an administrator; brokers forward it to the controller.
+    /// An admin request. Brokers forward most of these to the controller.
     Admin(AdminRequest),
     /// Registers a broker with the controller.
     BrokerRegistration(BrokerRegistrationRequest),
-    /// Shows that a broker is alive, and asks for it to be fenced, unfenced or stopped.
+    /// Keeps a broker's session alive, and requests fencing, unfencing or shutdown.
     BrokerHeartbeat {
         broker: BrokerEpoch,
         metadata_offset: i64,
@@ -314,19 +327,19 @@ pub enum Request {
     Vote { epoch: i32, candidate: i32, last_epoch: i32, end_offset: i64, pre_vote: bool },
     /// Announces the quorum's new leader.
     BeginQuorumEpoch { epoch: i32, leader: i32 },
-    /// Announces that the quorum's leader resigns; `successors` are the voters that should follow it, the best first.
+    /// Announces that the quorum's leader resigns. `successors` lists the preferred next leaders, most up to date first.
     EndQuorumEpoch { epoch: i32, leader: i32, successors: Vec<i32> },
     /// Asks the controller for a block of producer ids.
     AllocateProducerIds { broker: BrokerEpoch },
-    /// Goes to ZooKeeper.
+    /// A request to ZooKeeper.
     Zk(zk::ZkRequest),
-    /// Comes from the controller of a ZooKeeper cluster.
+    /// A request from the controller to a broker in ZooKeeper mode.
     Control(zk::ControlRequest),
     /// Asks the controller of a ZooKeeper cluster to move the leaders away from a broker that wants to stop.
     ControlledShutdown { broker: BrokerEpoch },
 }
 
-/// Questions of stock clients that no simulated client has. They change nothing.
+/// Read-only APIs that stock clients use and simulated clients don't.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Inquiry {
     ApiVersions,
@@ -341,7 +354,7 @@ pub enum Inquiry {
     ListGroups,
     ListPartitionReassignments,
     ListTransactions,
-    /// Anything else, which is not simulated and answered with an error.
+    /// Any other API. It is not simulated and gets an error response.
     Other,
 }
 
@@ -366,24 +379,24 @@ impl Inquiry {
     }
 }
 
-/// How a configuration changes (AlterConfigOp).
+/// An operation in an IncrementalAlterConfigs request (`AlterConfigOp`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AlterConfigOp {
     Set(Rc<str>),
-    /// The default counts again.
+    /// Resets the value to its default.
     Delete,
     /// Adds items to a list.
     Append(Rc<str>),
-    /// Takes items out of a list.
+    /// Removes items from a list.
     Subtract(Rc<str>),
 }
 
-/// What an administrator can ask for.
+/// A request of the admin client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AdminRequest {
     /// Creates topics.
     CreateTopics(Vec<CreatableTopic>),
-    /// Adds partitions; `count` is the new total. Without `replicas`, the controller chooses those of the new ones.
+    /// Adds partitions; `count` is the new total. If `replicas` is `None`, the controller places the new partitions.
     CreatePartitions { topic: Topic, count: i32, replicas: Option<Vec<Vec<i32>>> },
     /// Deletes topics.
     DeleteTopics(Vec<Topic>),
@@ -399,19 +412,19 @@ pub enum AdminRequest {
     ElectLeaders { election: ElectionType, partition: TopicPartition },
     /// Moves a partition to these replicas; `None` cancels a running reassignment.
     AlterPartitionReassignments { partition: TopicPartition, replicas: Option<Vec<i32>> },
-    /// Removes a broker that is gone from the cluster.
+    /// Removes the registration of a broker that has left the cluster.
     UnregisterBroker { broker: i32 },
     /// Asks whether a request would succeed (`validateOnly`).
     Validate(Box<AdminRequest>),
 }
 
-/// Why an administrator's request was refused (ApiError).
+/// The error of a rejected admin request (`ApiError`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Refused {
     pub error: ErrorCode,
-    /// What Kafka says of it, if it says more than the error's name does.
+    /// Kafka's error message, if it adds anything to the error code.
     pub message: Option<Rc<str>>,
-    /// The configuration that was wrong, if one was.
+    /// The invalid configuration, if that was the cause.
     pub config: Option<Rc<ConfigError>>,
 }
 
@@ -470,16 +483,16 @@ impl ListedOffset {
     }
 }
 
-/// Everything that a node can respond. Large, rare contents are boxed, since responses are moved more often than read.
+/// A response from one node to another. Large, rare payloads are boxed, since responses are moved more often than read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Response {
-    /// Not from the peer: a request without a response (acks=0) was written to the socket.
+    /// Generated locally, not by the peer: a request that has no response (acks=0) was written to the socket.
     Written,
     /// The request failed as a whole.
     Error(ErrorCode),
-    /// The brokers and the topics that were asked for.
+    /// The brokers and the requested topics.
     Metadata(Box<MetadataResponse>),
-    /// The broker is there, and its state can be read.
+    /// The broker is reachable, so the caller may read its state.
     Inquiry,
     /// The outcome for each partition.
     Produce(Vec<ProducedPartition>),
@@ -491,11 +504,11 @@ pub enum Response {
     OffsetForLeaderEpoch(Vec<(TopicPartition, ErrorCode, i32, i64)>),
     /// A producer id and its epoch.
     InitProducerId { error: ErrorCode, producer_id: i64, epoch: i16 },
-    /// Concerns a consumer group.
+    /// A response from a group coordinator.
     Group(Box<group::GroupResponse>),
-    /// Concerns a transaction.
+    /// A response about a transaction.
     Transaction(transaction::TransactionResponse),
-    /// Concerns a share group.
+    /// A response about a share group.
     Share(Box<share::ShareResponse>),
     /// An administrator's request succeeded.
     Admin,
@@ -507,19 +520,19 @@ pub enum Response {
     BrokerHeartbeat { is_caught_up: bool, is_fenced: bool, should_shut_down: bool },
     /// The present state of each partition.
     AlterPartition { partitions: Vec<AlteredPartition> },
-    /// The controller knows the directories.
+    /// The controller has recorded the directory assignments.
     AssignReplicasToDirs,
-    /// Records of the metadata log, and who leads the quorum.
+    /// Records of the metadata log, and the current quorum leader.
     FetchMetadata(Box<FetchedMetadata>),
     /// Whether the vote was granted.
     Vote { error: ErrorCode, quorum: QuorumLeader, granted: bool },
-    /// The voter knows the new leader.
+    /// Acknowledges the new leader.
     BeginQuorumEpoch { error: ErrorCode, quorum: QuorumLeader },
-    /// The voter knows of the resignation.
+    /// Acknowledges the leader's resignation.
     EndQuorumEpoch { error: ErrorCode, quorum: QuorumLeader },
-    /// Comes from ZooKeeper.
+    /// A response from ZooKeeper.
     Zk(Box<zk::ZkResponse>),
-    /// A broker carried out what the controller of a ZooKeeper cluster told it; with the outcome of each partition.
+    /// A broker's response to the controller in ZooKeeper mode, with an error code for each partition.
     Control { error: ErrorCode, partitions: Vec<PartitionError> },
     /// How many partitions the broker still leads.
     ControlledShutdown { remaining: i32 },
@@ -528,7 +541,7 @@ pub enum Response {
 }
 
 impl Request {
-    /// Whether a client can send it, and not only a node of the cluster.
+    /// Whether clients may send this request, as opposed to only cluster nodes.
     pub fn is_from_client(&self) -> bool {
         match self {
             Request::Produce { batches, .. } => batches.iter().all(|(_, batch)| batch.is_as_sent()),
@@ -591,7 +604,10 @@ impl Response {
             | (Request::InitProducerId, Response::InitProducerId { .. })
             | (Request::Admin(_), Response::Admin | Response::Refused(_)) => true,
             // These can fail as a whole. The others have an error for each partition or topic.
-            (Request::Fetch(_) | Request::Group(_) | Request::Transaction(_) | Request::Share(_) | Request::Admin(_), Response::Error(_)) => true,
+            (
+                Request::Fetch(_) | Request::Group(_) | Request::Transaction(_) | Request::Share(_) | Request::Admin(_),
+                Response::Error(_),
+            ) => true,
             _ => false,
         }
     }
@@ -606,7 +622,7 @@ impl AdminRequest {
         }
     }
 
-    /// The request itself, or with `validate_only` the question whether it would succeed.
+    /// Wraps the request in `Validate` if `validate_only` is set.
     pub fn validated(self, validate_only: bool) -> AdminRequest {
         if validate_only { AdminRequest::Validate(Box::new(self)) } else { self }
     }

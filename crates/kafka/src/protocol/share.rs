@@ -1,5 +1,5 @@
-//! The requests and responses of share groups (KIP-932): between members, the group's coordinator, the leaders that hand out records, and the
-//! share coordinators that remember what was handed out.
+//! The requests and responses of share groups (KIP-932), exchanged between members, the group coordinator, the partition leaders that
+//! deliver records, and the share coordinators that store the delivery state.
 
 use super::Api;
 use super::PartitionError;
@@ -10,20 +10,20 @@ use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// What a share consumer says of a record it holds (AcknowledgeType).
+/// How a share consumer acknowledges an acquired record (`AcknowledgeType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Acknowledgement {
-    /// It is done.
+    /// The record was processed successfully.
     Accept,
-    /// Deliver it again.
+    /// The record should be delivered again.
     Release,
-    /// Never deliver it again.
+    /// The record must not be delivered again.
     Reject,
-    /// Its lock begins anew (KIP-1222).
+    /// The record's acquisition lock should be renewed (KIP-1222).
     Renew,
 }
 
-/// An answer for neighbouring records; `None` if there are no records at these offsets.
+/// An acknowledgement for the offsets `first..=last`. Its type is `None` for a gap that holds no records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AcknowledgementBatch {
     pub first: i64,
@@ -31,10 +31,10 @@ pub struct AcknowledgementBatch {
     pub answer: Option<Acknowledgement>,
 }
 
-/// A member's answers by partition.
+/// A member's acknowledgements by partition.
 pub type Acknowledgements = Vec<(TopicPartition, Vec<AcknowledgementBatch>)>;
 
-/// Neighbouring records that a member got with the same delivery count.
+/// A range of consecutive records that a member acquired, all with the same delivery count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AcquiredRecords {
     pub first: i64,
@@ -42,47 +42,49 @@ pub struct AcquiredRecords {
     pub delivery_count: i32,
 }
 
+/// A ShareFetch request, which acquires new records and may acknowledge earlier ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareFetchRequest {
     pub group: Rc<str>,
     pub member_id: Rc<str>,
-    /// Counts the requests of the member's session with this broker; 0 begins one.
+    /// The sequence number of this request in the member's share session; 0 starts a session.
     pub session_epoch: i32,
     /// How long the leader may wait for records.
     pub max_wait: Micros,
-    /// How many bytes the leader waits for.
+    /// The minimum number of bytes that the leader waits for.
     pub min_bytes: i32,
     pub max_bytes: i32,
     /// `max.poll.records`.
     pub max_records: i32,
     /// Whether `max_records` is a limit and not a hint (KIP-1206).
     pub record_limit: bool,
-    /// The session goes on with all partitions that it has, and these.
+    /// Partitions to add to those already in the session.
     pub partitions: Vec<IdPartition>,
     /// Partitions of the session that are no longer fetched.
     pub forgotten: Vec<IdPartition>,
     pub acknowledgements: Acknowledgements,
 }
 
+/// A request about a share group, from a member, an administrator or another broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ShareRequest {
-    /// Joins with epoch 0, stays with the present one, leaves with -1. The topics may be left out if they are still the same.
+    /// A member's heartbeat: epoch 0 joins, -1 leaves, and the current epoch stays. `topics` is `None` if unchanged.
     Heartbeat { group: Rc<str>, member_id: Rc<str>, client_id: Rc<str>, epoch: i32, topics: Option<Vec<Topic>> },
-    /// Asks for records, and answers for others.
+    /// Acquires records, and may acknowledge earlier ones.
     Fetch(Box<ShareFetchRequest>),
-    /// Answers for records; session epoch -1 gives back all others and ends the session.
+    /// Acknowledges records. Session epoch -1 also releases all other acquired records and ends the session.
     Acknowledge { group: Rc<str>, member_id: Rc<str>, session_epoch: i32, acknowledgements: Acknowledgements },
     /// Sets the start offset of a group without members.
     AlterOffsets { group: Rc<str>, partition: TopicPartition, offset: i64 },
-    /// Deletes what a group without members has done with a topic; without a topic, the whole group.
+    /// Deletes an empty group's state for `topic`, or the whole group if `topic` is `None`.
     DeleteOffsets { group: Rc<str>, topic: Option<Topic> },
-    /// Begins the state of a partition that a group has not read yet, or begins it anew.
+    /// Initializes the state of a partition that a group has not read yet, or resets it.
     InitializeState { key: ShareKey, state_epoch: i32, start_offset: i64 },
     /// Deletes the state of a partition.
     DeleteState { key: ShareKey },
-    /// Asks for the state on behalf of a new leader.
+    /// Reads the state for a new partition leader.
     ReadState { key: ShareKey, leader_epoch: i32 },
-    /// Changes the state of some records; `write` is the leader's own number for it.
+    /// Changes the state of some records. `write` is the leader's own id for this write.
     WriteState { key: ShareKey, state_epoch: i32, leader_epoch: i32, start_offset: i64, batches: Vec<StateBatch>, write: u64 },
 }
 
@@ -123,30 +125,31 @@ impl ShareRequest {
     }
 }
 
-/// The records of one partition that a member got.
+/// The records of one partition in a ShareFetch response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SharedRecords {
     pub partition: TopicPartition,
     pub error: ErrorCode,
     pub acquired: Vec<AcquiredRecords>,
-    /// The batches that hold them, and maybe others.
+    /// The batches that contain the acquired records. They may also contain other records.
     pub batches: Vec<Rc<RecordBatch>>,
 }
 
+/// The response to a [`ShareRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ShareResponse {
-    /// The member's epoch and partitions, and when to call again.
+    /// The member's epoch, heartbeat interval and assigned partitions.
     Heartbeat {
         epoch: i32,
         interval: Micros,
         assignment: Vec<TopicPartition>,
     },
-    /// The records, and what became of the answers.
+    /// The acquired records, and the result of each partition's acknowledgements.
     Fetch {
         records: Vec<SharedRecords>,
         acknowledged: Vec<PartitionError>,
     },
-    /// What became of the answers.
+    /// The result of each partition's acknowledgements.
     Acknowledge(Vec<PartitionError>),
     /// The start offset is set.
     AlterOffsets,
@@ -165,7 +168,9 @@ impl ShareResponse {
             ShareResponse::Acknowledge(_) => matches!(request, ShareRequest::Acknowledge { .. }),
             ShareResponse::AlterOffsets => matches!(request, ShareRequest::AlterOffsets { .. }),
             ShareResponse::DeleteOffsets => matches!(request, ShareRequest::DeleteOffsets { .. }),
-            ShareResponse::StateWritten => matches!(request, ShareRequest::InitializeState { .. } | ShareRequest::DeleteState { .. } | ShareRequest::WriteState { .. }),
+            ShareResponse::StateWritten => {
+                matches!(request, ShareRequest::InitializeState { .. } | ShareRequest::DeleteState { .. } | ShareRequest::WriteState { .. })
+            }
             ShareResponse::State(_) => matches!(request, ShareRequest::ReadState { .. }),
         }
     }

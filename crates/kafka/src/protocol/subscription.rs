@@ -1,6 +1,7 @@
-//! What the members of a classic consumer group tell each other through their coordinator: subscriptions and assignments (ConsumerProtocol).
+//! Encodes and decodes the subscriptions and assignments that members of a classic consumer group exchange through their coordinator
+//! (`ConsumerProtocol`).
 //!
-//! The coordinator passes them on as bytes, so that clients can bring assignors of their own.
+//! The coordinator treats them as opaque bytes, so that clients can use their own assignors.
 
 use crate::record::coordinator::Opaque;
 use crate::record::format::Fields;
@@ -8,25 +9,25 @@ use crate::record::{Topic, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The protocol type of consumer groups. What others put into the bytes is their own affair, for instance Kafka Connect's.
+/// The protocol type of consumer groups. Other protocol types, such as Kafka Connect's, define their own byte formats.
 pub const CONSUMER: &str = "consumer";
 
-/// The latest version. Of later ones readers take what they know.
+/// The latest version of the format. From newer versions, only the known fields are read.
 const VERSION: i16 = 3;
 
-/// What a joining member says about itself to one assignor (ConsumerPartitionAssignor.Subscription).
+/// The data that a joining member sends for one assignor (`ConsumerPartitionAssignor.Subscription`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Subscription {
     pub topics: Vec<Topic>,
-    /// The partitions it still owns; cooperative assignors need them.
+    /// The partitions that the member still owns. Cooperative assignors need them.
     pub owned: Vec<TopicPartition>,
-    /// The generation in which it got them, or -1.
+    /// The generation in which the member was assigned `owned`, or -1.
     pub generation: i32,
     pub rack: Option<Rc<str>>,
 }
 
 impl Subscription {
-    /// `user_data` is for the assignor alone.
+    /// Encodes the subscription. `user_data` is opaque data for the assignor.
     pub fn encode(&self, user_data: Option<&[u8]>) -> Opaque {
         let (mut topics, mut owned) = (self.topics.clone(), self.owned.clone());
         topics.sort();
@@ -44,7 +45,7 @@ impl Subscription {
         bytes.into()
     }
 
-    /// Reads any version, and returns the user data as well. Names that are `known` are shared.
+    /// Decodes a subscription of any version, and also returns its user data. Topic names found in `known` reuse that allocation.
     pub fn decode<'a>(bytes: &'a [u8], known: &[Topic]) -> Option<(Subscription, &'a [u8])> {
         let mut fields = Fields(bytes);
         let version = fields.int16().filter(|version| *version >= 0)?;
@@ -57,7 +58,7 @@ impl Subscription {
     }
 }
 
-/// What a member gets to read, in the version of its subscription.
+/// Encodes a member's assignment, in the same version as its encoded `subscription`.
 pub fn encode_assignment(assigned: &[TopicPartition], subscription: &[u8]) -> Opaque {
     let version = version_of(subscription).unwrap_or(VERSION);
     let mut bytes = version.to_be_bytes().to_vec();
@@ -66,7 +67,7 @@ pub fn encode_assignment(assigned: &[TopicPartition], subscription: &[u8]) -> Op
     bytes.into()
 }
 
-/// Reads an assignment, and returns the user data as well. A member that got no bytes has nothing to read.
+/// Decodes an assignment, and also returns its user data. Empty input is an empty assignment.
 pub fn decode_assignment<'a>(bytes: &'a [u8], known: &[Topic]) -> Option<(Vec<TopicPartition>, &'a [u8])> {
     if bytes.is_empty() {
         return Some((Vec::new(), bytes));
@@ -80,7 +81,7 @@ fn version_of(bytes: &[u8]) -> Option<i16> {
     Fields(bytes).int16().map(|version| version.clamp(0, VERSION))
 }
 
-/// Appends partitions by topic, each topic once.
+/// Encodes partitions, grouped by topic.
 pub fn put_partitions(partitions: &[TopicPartition], bytes: &mut Vec<u8>) {
     let mut by_topic: Vec<(&Topic, Vec<i32>)> = Vec::new();
     for TopicPartition { topic, partition } in partitions {
@@ -97,7 +98,7 @@ pub fn put_partitions(partitions: &[TopicPartition], bytes: &mut Vec<u8>) {
     }
 }
 
-/// Reads what [`put_partitions`] has written.
+/// Decodes partitions written by [`put_partitions`].
 pub fn partitions(fields: &mut Fields, known: &[Topic]) -> Option<Vec<TopicPartition>> {
     let by_topic = list(fields, |fields| {
         let topic = shared(text(fields)??, known);
@@ -125,7 +126,7 @@ fn put_user_data(user_data: Option<&[u8]>, bytes: &mut Vec<u8>) {
     }
 }
 
-#[allow(clippy::option_option)] // The bytes end too early, or the text is null.
+#[allow(clippy::option_option)] // The outer `None` is invalid input, the inner one a null string.
 fn text<'a>(fields: &mut Fields<'a>) -> Option<Option<&'a str>> {
     match usize::try_from(fields.int16()?) {
         Ok(length) => std::str::from_utf8(fields.take(length)?).ok().map(Some),
@@ -140,7 +141,7 @@ fn user_data<'a>(fields: &mut Fields<'a>) -> Option<&'a [u8]> {
     }
 }
 
-/// Every item takes bytes, so a wrong count ends with them.
+/// Reads an array. Every item consumes bytes, so a corrupt count fails at the end of the input.
 fn list<'a, T>(fields: &mut Fields<'a>, mut item: impl FnMut(&mut Fields<'a>) -> Option<T>) -> Option<Vec<T>> {
     (0..fields.int32()?).map(|_| item(fields)).collect()
 }

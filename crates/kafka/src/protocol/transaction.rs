@@ -1,4 +1,4 @@
-//! The requests and responses around transactions.
+//! The requests and responses of transactions.
 
 use super::Api;
 use crate::errors::ErrorCode;
@@ -7,30 +7,31 @@ use crate::record::coordinator::ProducerIdAndEpoch;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The end of a transaction for the partitions that a broker leads.
+/// A WriteTxnMarkers request: ends a transaction in the listed partitions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct EndMarkers {
     pub id: Rc<str>,
     pub producer: ProducerIdAndEpoch,
     pub commit: bool,
-    /// The leader epoch of the coordinator, which tells it from earlier ones.
+    /// The coordinator's leader epoch, used to fence earlier coordinators.
     pub coordinator_epoch: i32,
-    /// Whether the transaction ends in an epoch of its own, so that a late marker can be told (KIP-1228).
+    /// Whether ending the transaction bumps the producer epoch, which allows a late marker to be detected (KIP-1228).
     pub bumps_epoch: bool,
     pub partitions: Vec<TopicPartition>,
 }
 
+/// A request about a transaction, from a producer or a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionRequest {
     /// Asks which broker coordinates the transactions of this id.
     FindCoordinator { id: Rc<str> },
-    /// Asks for a producer id and epoch, and thereby fences earlier producers with this transactional id. A producer that goes on after an
-    /// error names the id and epoch that it has (KIP-360).
+    /// Requests a producer id and epoch, which fences earlier producers with this transactional id. A producer that recovers from an error
+    /// sends its current id and epoch in `known` (KIP-360).
     InitProducerId { id: Rc<str>, timeout_ms: i32, known: Option<ProducerIdAndEpoch> },
     /// Adds partitions to the transaction before anything is written to them. Leaders send it for the producer (KIP-890); older producers send
     /// it themselves, and leaders only verify that they did.
     AddPartitions { id: Rc<str>, producer: ProducerIdAndEpoch, verify_only: bool, partitions: Vec<TopicPartition> },
-    /// Commits or aborts the transaction. Since version 5, the producer's epoch grows with it (KIP-890).
+    /// Commits or aborts the transaction. Since version 5, this also bumps the producer's epoch (KIP-890).
     EndTxn { id: Rc<str>, producer: ProducerIdAndEpoch, commit: bool, bumps_epoch: bool },
     /// Writes the markers that end a transaction.
     WriteMarkers(EndMarkers),
@@ -60,13 +61,14 @@ impl TransactionRequest {
     }
 }
 
+/// The response to a [`TransactionRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionResponse {
     /// The coordinator, or -1 with an error.
     FindCoordinator { error: ErrorCode, broker: i32 },
     /// The producer id and epoch for the next transaction; `None` with an error.
     Producer { error: ErrorCode, producer: Option<ProducerIdAndEpoch> },
-    /// Whether the partitions belong to the transaction; `missing` are those that don't when they are only verified.
+    /// The result of adding or verifying partitions. When only verifying, `missing` lists the partitions that are not in the transaction.
     AddPartitions { error: ErrorCode, missing: Vec<TopicPartition> },
     /// The outcome for each partition.
     WriteMarkers(Vec<(TopicPartition, ErrorCode)>),
@@ -76,7 +78,9 @@ impl TransactionResponse {
     pub(super) fn answers(&self, request: &TransactionRequest) -> bool {
         match self {
             TransactionResponse::FindCoordinator { .. } => matches!(request, TransactionRequest::FindCoordinator { .. }),
-            TransactionResponse::Producer { .. } => matches!(request, TransactionRequest::InitProducerId { .. } | TransactionRequest::EndTxn { .. }),
+            TransactionResponse::Producer { .. } => {
+                matches!(request, TransactionRequest::InitProducerId { .. } | TransactionRequest::EndTxn { .. })
+            }
             TransactionResponse::AddPartitions { .. } => matches!(request, TransactionRequest::AddPartitions { .. }),
             TransactionResponse::WriteMarkers(_) => matches!(request, TransactionRequest::WriteMarkers { .. }),
         }

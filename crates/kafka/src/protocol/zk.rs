@@ -1,4 +1,4 @@
-//! What brokers and ZooKeeper say to each other, and what the controller of a ZooKeeper cluster tells the brokers.
+//! The messages of ZooKeeper mode: between brokers and ZooKeeper, and from the controller to brokers.
 
 use super::Api;
 use crate::metadata::registration::PartitionRegistration;
@@ -9,7 +9,7 @@ use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The zxid of the last change of each watched node, as far as a client has seen.
+/// For each watched node, the zxid of the last change that a client has seen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Seen {
     /// `/controller`.
@@ -22,10 +22,10 @@ pub struct Seen {
     pub log_dirs: i64,
 }
 
-/// What a broker can ask of ZooKeeper. A read is part of the response to the watch that made it necessary.
+/// A broker's request to ZooKeeper. There are no read requests: the data comes with the response to the watch that fired.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkRequest {
-    /// Creates a session (0), or resumes an old one.
+    /// Creates a session if `session` is 0, or resumes an existing one.
     Connect { session: u64, timeout: Micros },
     /// Ends a session; its ephemeral nodes disappear at once.
     Close { session: u64 },
@@ -37,7 +37,7 @@ pub enum ZkRequest {
     Ping { session: u64, seen: Seen, max_wait: Micros },
     /// Creates a notification in `/log_dir_event_notification`.
     LogDirFailed { session: u64, broker: i32 },
-    /// Writes of the controller of this epoch; either all of them take effect or none.
+    /// Atomic writes by the controller of this epoch: either all take effect or none does.
     Multi { session: u64, controller_epoch: i32, writes: Rc<[ZkWrite]> },
 }
 
@@ -55,7 +55,7 @@ impl ZkRequest {
         }
     }
 
-    /// The session that it belongs to; 0 if it creates one.
+    /// The request's session id, or 0 if it creates a session.
     pub fn session(&self) -> u64 {
         match self {
             ZkRequest::Connect { session, .. }
@@ -69,6 +69,7 @@ impl ZkRequest {
     }
 }
 
+/// The response to a [`ZkRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ZkResponse {
     /// The session is established.
@@ -77,11 +78,11 @@ pub enum ZkResponse {
     Expired,
     /// The session ended as requested.
     Closed,
-    /// The broker's epoch is the zxid of its node.
+    /// The broker is registered. Its epoch is the zxid of its node.
     Registered { epoch: i64, image: Rc<MetadataImage> },
-    /// The node of a former session still exists.
+    /// The broker's node from a previous session still exists.
     NodeExists,
-    /// The broker is the controller now. It gets everything that ZooKeeper holds, with the topics that are to be deleted.
+    /// The broker is now the controller. The response has all of ZooKeeper's metadata, and the topics marked for deletion.
     Elected { controller_epoch: i32, seen: Seen, image: Rc<MetadataImage>, deletions: Vec<Topic> },
     /// Another broker is the controller.
     NotElected,
@@ -96,13 +97,13 @@ pub enum ZkResponse {
 }
 
 impl ZkResponse {
-    /// Whether it reports nothing new to a client that has seen this much.
+    /// Whether this is a watch response without changes for a client that has seen the zxids in `seen`.
     pub fn has_seen(&self, seen: &Seen) -> bool {
         matches!(self, ZkResponse::Watched { seen: now, .. } if now == seen)
     }
 }
 
-/// A partition in a request of the controller.
+/// A partition's state in a LeaderAndIsr or UpdateMetadata request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartitionState {
     pub partition: TopicPartition,
@@ -110,22 +111,22 @@ pub struct PartitionState {
     pub registration: Rc<PartitionRegistration>,
 }
 
-/// A request of the controller to a broker.
+/// A request from the controller to a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ControlRequest {
     pub controller: i32,
     pub controller_epoch: i32,
-    /// The epoch of the broker that it is meant for.
+    /// The epoch of the target broker.
     pub broker_epoch: i64,
     pub control: Control,
 }
 
-/// What the controller can tell a broker to do.
+/// The API-specific part of a [`ControlRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Control {
     /// Lead or follow these partitions.
     LeaderAndIsr(Vec<PartitionState>),
-    /// Replace the list of live brokers and the state of these partitions; forget the deleted ones.
+    /// Replace the list of live brokers and the state of these partitions, and remove the deleted partitions.
     UpdateMetadata { brokers: Vec<(i32, BrokerRegistration)>, partitions: Vec<PartitionState>, deleted: Vec<TopicPartition> },
     /// Stop these replicas, and delete the log where the flag is set.
     StopReplica(Vec<(TopicPartition, bool)>),

@@ -1,6 +1,6 @@
 //! The codecs with which clients compress their batches (CompressionType).
 //!
-//! A recording has its records without compression, so that only programs that serve stock clients need the codecs, and the page doesn't.
+//! Recordings store records uncompressed, so only the programs that serve stock clients need the codecs; the page doesn't.
 
 use super::format::COMPRESSION;
 
@@ -15,13 +15,13 @@ pub enum Compression {
 }
 
 impl Compression {
-    /// By the attributes of a batch.
+    /// The codec in a batch's attributes, or `None` if it is unknown.
     pub(super) fn of(attributes: i16) -> Option<Compression> {
         let all = [Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd];
         all.get((attributes & COMPRESSION) as usize).copied()
     }
 
-    /// As in `compression.type`.
+    /// The codec's name in `compression.type`.
     pub fn name(self) -> &'static str {
         match self {
             Compression::None => "none",
@@ -38,11 +38,11 @@ mod codecs {
     use super::Compression;
     use std::io::Read;
 
-    /// The most that a batch may hold, so that a few bytes can't fill the memory.
+    /// The limit on a batch's decompressed size, so that a small input can't exhaust memory.
     const MOST: usize = 256 << 20;
 
     impl Compression {
-        /// The records as they were before; `None` if they are damaged.
+        /// Decompresses the records. Returns `None` if the data is corrupt or too large.
         pub(in crate::record) fn open(self, data: &[u8]) -> Option<Vec<u8>> {
             let mut out = Vec::new();
             match self {
@@ -61,7 +61,7 @@ mod codecs {
         (read <= MOST).then_some(())
     }
 
-    /// Java's clients cut their data into blocks with a header of their own (`SnappyOutputStream`); others send a single block.
+    /// Java clients split their data into blocks after a custom header (`SnappyOutputStream`); other clients send a single block.
     fn snappy(data: &[u8], out: &mut Vec<u8>) -> Option<()> {
         const MAGIC: &[u8] = b"\x82SNAPPY\0";
         const VERSIONS: usize = 8;

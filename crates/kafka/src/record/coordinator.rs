@@ -1,4 +1,4 @@
-//! What coordinators write to `__consumer_offsets` and `__transaction_state`.
+//! The records that coordinators write to their internal topics, such as `__consumer_offsets` and `__transaction_state`.
 
 use crate::record::share::{ShareGroupMetadata, ShareKey, ShareState};
 use crate::record::{Topic, TopicPartition};
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// Bytes that a coordinator passes on unread: what members tell each other.
+/// Bytes that a coordinator passes between group members without interpreting them.
 pub type Opaque = bytes::Bytes;
 
 /// A record of a coordinator's topic; it replaces earlier ones of the same key.
@@ -17,7 +17,7 @@ pub enum CoordinatorRecord {
     Offset { group: Rc<str>, partition: TopicPartition, committed: Option<CommittedOffset> },
     /// A classic group as of a new generation; `None` is a tombstone.
     Group { group: Rc<str>, metadata: Option<GroupMetadata> },
-    /// An offset that counts once the transaction of this producer commits.
+    /// An offset that takes effect when this producer's transaction commits.
     PendingOffset { group: Rc<str>, partition: TopicPartition, committed: CommittedOffset, producer: ProducerIdAndEpoch },
     /// A transaction as of its last change.
     Transaction { id: Rc<str>, metadata: TransactionMetadata },
@@ -27,7 +27,7 @@ pub enum CoordinatorRecord {
     ConsumerGroup { group: Rc<str>, record: ConsumerGroupRecord },
     /// A share group; `None` is a tombstone.
     ShareGroup { group: Rc<str>, metadata: Option<ShareGroupMetadata> },
-    /// What a share group has done with the records of a partition; `None` is a tombstone.
+    /// A share group's delivery state for a partition; `None` is a tombstone.
     ShareState { key: ShareKey, state: Option<ShareState> },
 }
 
@@ -38,10 +38,10 @@ pub struct CommittedOffset {
     pub offset: i64,
     /// The epoch of the last record read, or -1.
     pub leader_epoch: i32,
-    /// What the application noted with it.
+    /// Application-defined metadata stored with the offset.
     pub metadata: Option<Rc<str>>,
     pub timestamp_ms: i64,
-    /// When it is removed, if the client has chosen that. Otherwise `offsets.retention.minutes` counts.
+    /// The expiry time, if the client chose one. Otherwise `offsets.retention.minutes` applies.
     pub expires_at_ms: Option<i64>,
 }
 
@@ -53,17 +53,17 @@ pub struct GroupMetadata {
     pub generation: i32,
     /// The chosen assignor; `None` for an empty group.
     pub protocol: Option<Rc<str>>,
-    /// The member that assigns.
+    /// The id of the group leader, the member that computes the assignment.
     pub leader: Option<Rc<str>>,
     /// The members by id.
     pub members: SortedMap<Rc<str>, StoredMember>,
 }
 
-/// A member as it is stored.
+/// A member of a classic group, as stored in `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StoredMember {
     pub client_id: Rc<str>,
-    /// Only static members have one.
+    /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
     pub session_timeout_ms: i32,
     pub rebalance_timeout_ms: i32,
@@ -71,26 +71,27 @@ pub struct StoredMember {
     pub assignment: Opaque,
 }
 
-/// A producer's id and its epoch, which tells it from earlier producers with the same id.
+/// A producer id with its epoch, which distinguishes the producer from earlier ones with the same id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProducerIdAndEpoch {
     pub id: i64,
     pub epoch: i16,
 }
 
+/// The state of a transactional id at its coordinator (`TransactionState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionState {
     /// There is a producer, but no transaction yet.
     Empty,
     /// Partitions have been added.
     Ongoing,
-    /// It will be committed, and the markers are being written.
+    /// The transaction will commit; the markers are being written.
     PrepareCommit,
-    /// It will be aborted, and the markers are being written.
+    /// The transaction will abort; the markers are being written.
     PrepareAbort,
-    /// It was committed, and every partition has its marker.
+    /// The transaction committed, and every partition has its marker.
     CompleteCommit,
-    /// It was aborted, and every partition has its marker.
+    /// The transaction aborted, and every partition has its marker.
     CompleteAbort,
 }
 
@@ -104,7 +105,7 @@ impl TransactionState {
         TransactionState::CompleteAbort,
     ];
 
-    /// Kafka's name for it.
+    /// The state's name in Kafka.
     pub fn name(self) -> &'static str {
         match self {
             TransactionState::Empty => "Empty",
@@ -116,7 +117,7 @@ impl TransactionState {
         }
     }
 
-    /// Whether it is decided, though some partitions may lack their markers.
+    /// Whether the outcome is decided but some partitions may still lack their markers.
     pub fn is_prepared(self) -> bool {
         matches!(self, TransactionState::PrepareCommit | TransactionState::PrepareAbort)
     }
@@ -126,20 +127,20 @@ impl TransactionState {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TransactionMetadata {
     pub producer: ProducerIdAndEpoch,
-    /// The producer id before the present one, or -1.
+    /// The previous producer id, or -1.
     pub previous_id: i64,
-    /// The producer id after this transaction, if the epochs of the present one are used up.
+    /// The producer id to use after this transaction, if the current id's epochs are exhausted.
     pub next_id: Option<i64>,
-    /// The epoch before the present one, or -1.
+    /// The previous producer epoch, or -1.
     pub last_epoch: i16,
     /// `transaction.timeout.ms` of the producer.
     pub timeout_ms: i32,
     pub state: TransactionState,
     /// The partitions that have records of the transaction, or still need their markers.
     pub partitions: BTreeSet<TopicPartition>,
-    /// When its first partition was added, or -1.
+    /// When the transaction's first partition was added, or -1.
     pub started_at_ms: i64,
-    /// Whether the last transaction ended in an epoch of its own (`clientTransactionVersion`).
+    /// Whether ending the last transaction bumped the producer epoch (`clientTransactionVersion`).
     pub bumps_epoch: bool,
 }
 
@@ -154,51 +155,52 @@ pub enum ConsumerGroupRecord {
     TargetEpoch(Option<(i32, i64)>),
     /// A member's target assignment, in ascending order (ConsumerGroupTargetAssignmentMemberValue).
     Target(Rc<str>, Option<Vec<TopicPartition>>),
-    /// What a member has and must give up (ConsumerGroupCurrentMemberAssignmentValue).
+    /// A member's current assignment, including the partitions it must revoke (`ConsumerGroupCurrentMemberAssignmentValue`).
     Current(Rc<str>, Option<CurrentAssignment>),
 }
 
-/// What a member of the consumer protocol has told about itself.
+/// The subscription and settings of a member of a consumer protocol group.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct MemberMetadata {
     pub client_id: Rc<str>,
-    /// Only static members have one.
+    /// `group.instance.id`; set only for static members.
     pub instance_id: Option<Rc<str>>,
     pub rebalance_timeout_ms: i32,
     /// The subscribed topics, in ascending order.
     pub topics: Vec<Topic>,
-    /// What some of them have to match.
+    /// The subscription pattern, if the member subscribes by regular expression.
     pub regex: Option<Rc<str>>,
-    /// The assignor it asks for.
+    /// The server-side assignor that the member requests.
     pub assignor: Option<Rc<str>>,
-    /// Only members that still use the classic protocol have this.
+    /// Set only for members that still use the classic protocol.
     pub classic: Option<ClassicMember>,
 }
 
-/// What the classic protocol needs besides (ClassicMemberMetadata).
+/// Additional metadata of a member that uses the classic protocol (`ClassicMemberMetadata`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClassicMember {
     pub session_timeout_ms: i32,
-    /// The client's assignors with its subscriptions. They only decide again if the group goes back to the classic protocol.
+    /// The client's assignors, each with its subscription. The assignors are only used again if the group returns to the classic protocol.
     pub protocols: Vec<(Rc<str>, Opaque)>,
 }
 
-/// Partitions, each with the epoch in which its owner got it (KIP-1251).
+/// A member's partitions, each with the epoch in which it was assigned to the member (KIP-1251).
 pub type Owned = SortedMap<TopicPartition, i32>;
 
-/// How far a member is with its target assignment (MemberState).
+/// A member's progress towards its target assignment (`MemberState`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum MemberState {
     #[default]
     Stable,
-    /// It must give up partitions first.
+    /// The member must revoke partitions first.
     UnrevokedPartitions,
-    /// It waits for partitions that others haven't given up yet.
+    /// The member waits for partitions that other members haven't released yet.
     UnreleasedPartitions,
-    /// A state of a later version of Kafka.
+    /// A state defined by a later version of Kafka.
     Unknown,
 }
 
+/// A member's epoch and partitions in a consumer protocol group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct CurrentAssignment {
     /// The member epoch: -2 for a static member that is away.
@@ -206,6 +208,6 @@ pub struct CurrentAssignment {
     pub previous_epoch: i32,
     pub state: MemberState,
     pub assigned: Owned,
-    /// What it must give up.
+    /// The partitions that the member must revoke.
     pub revoking: Owned,
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The size of a batch's header, and how much of it the batch's own length does not count.
+/// The size of a batch's header. The batch length field excludes the first `LOG_OVERHEAD_BYTES` of it.
 pub const HEADER: usize = 61;
 const NOT_COUNTED: usize = 12;
 const MAGIC: usize = 16;
@@ -15,24 +15,24 @@ pub const LOG_APPEND_TIME: i16 = 0x08;
 pub const TRANSACTIONAL: i16 = 0x10;
 pub const CONTROL: i16 = 0x20;
 
-/// Why bytes are no record batch.
+/// The reason why bytes could not be parsed as a record batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Damage {
-    /// They end within it.
+    /// The input ends in the middle of the batch.
     CutOff,
-    /// They mean something else, or it has an older format.
+    /// The input is not a record batch, or uses an older format.
     NoBatch,
-    /// Its checksum is wrong.
+    /// The batch's checksum doesn't match.
     Checksum,
 }
 
-/// What stands before the records of a batch.
+/// The header of a record batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     pub base_offset: i64,
-    /// The whole batch in bytes.
+    /// The size of the whole batch in bytes.
     pub size: usize,
-    /// Covers everything from the attributes on, so neither offset nor leader epoch.
+    /// The CRC-32C of everything from the attributes on, which excludes the base offset and leader epoch.
     pub crc: u32,
     pub attributes: i16,
     pub last_offset_delta: i32,
@@ -44,10 +44,10 @@ pub struct Header {
     pub count: i32,
 }
 
-/// A record as a batch holds it.
+/// A record borrowed from an encoded batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stored<'a> {
-    /// All of it, with its own length.
+    /// The whole encoded record, including its length prefix.
     pub bytes: &'a [u8],
     pub offset_delta: i32,
     pub timestamp_ms: i64,
@@ -57,7 +57,10 @@ pub struct Stored<'a> {
 }
 
 impl Header {
-    /// Reads the header of the batch at the start of `data`, which must have all of it, undamaged.
+    /// Reads the header of the batch at the start of `data`, and verifies the batch's checksum.
+    ///
+    /// # Errors
+    /// Fails unless `data` starts with a complete, intact batch in format v2.
     pub fn read(data: &[u8]) -> Result<Header, Damage> {
         if data.len() < HEADER {
             return Err(Damage::CutOff);
@@ -88,13 +91,13 @@ impl Header {
         })
     }
 
-    /// The same with earlier timestamps.
+    /// Returns the header with its timestamps moved back by `by_ms`.
     pub fn earlier(self, by_ms: i64) -> Header {
         let (base_timestamp_ms, max_timestamp_ms) = (self.base_timestamp_ms.wrapping_sub(by_ms), self.max_timestamp_ms.wrapping_sub(by_ms));
         Header { base_timestamp_ms, max_timestamp_ms, ..self }
     }
 
-    /// The records, from the bytes behind the header once nothing there is compressed. `None` if these are damaged.
+    /// Parses the records from `data`, the uncompressed bytes after the header. Returns `None` if they are corrupt.
     pub fn records<'a>(&self, data: &'a [u8]) -> Option<Vec<Stored<'a>>> {
         let mut fields = Fields(data);
         let mut records = Vec::new();
@@ -117,13 +120,13 @@ impl Header {
         Some(records)
     }
 
-    /// A batch with this header and these records, which are not compressed. Size and checksum are set.
+    /// Encodes a batch from this header and the uncompressed `records`, computing its size and checksum.
     pub fn write(mut self, records: &[u8]) -> Vec<u8> {
         self.attributes &= !COMPRESSION;
         let mut batch = Vec::with_capacity(HEADER + records.len());
         batch.extend(self.base_offset.to_be_bytes());
         batch.extend(((HEADER - NOT_COUNTED + records.len()) as i32).to_be_bytes());
-        // The leader epoch and the checksum come last.
+        // Leader epoch -1, magic 2 and an empty checksum. The leader epoch and checksum are filled in later.
         batch.extend([255, 255, 255, 255, 2, 0, 0, 0, 0]);
         batch.extend(self.attributes.to_be_bytes());
         batch.extend(self.last_offset_delta.to_be_bytes());
@@ -164,7 +167,7 @@ fn put_varint(value: i64, out: &mut Vec<u8>) {
     out.push(rest as u8);
 }
 
-/// What is left of some bytes, read field by field. `None` once they don't suffice.
+/// A cursor that reads protocol fields from a byte slice. Its methods return `None` if the input is too short or invalid.
 pub struct Fields<'a>(pub &'a [u8]);
 
 impl<'a> Fields<'a> {
@@ -214,14 +217,14 @@ impl<'a> Fields<'a> {
         None
     }
 
-    /// A signed number of a record's own fields, in zigzag form.
+    /// Reads a zigzag-encoded signed varint, as used in a record's fields.
     pub fn varint(&mut self) -> Option<i64> {
         let value = self.unsigned_varint()?;
         Some((value >> 1) as i64 ^ -((value & 1) as i64))
     }
 
-    /// A record's key or value.
-    #[allow(clippy::option_option)] // No bytes are left, or the key is null.
+    /// Reads nullable bytes with a varint length prefix, such as a record's key or value.
+    #[allow(clippy::option_option)] // The outer `None` is truncated input, the inner one a null value.
     pub fn counted_bytes(&mut self) -> Option<Option<&'a [u8]>> {
         match usize::try_from(self.varint()?) {
             Ok(length) => self.take(length).map(Some),
@@ -229,7 +232,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The length of a compact array or string, which is stored with one added; `None` inside if it is null.
+    /// Reads the length of a compact array or string, which is encoded as length + 1. The inner `None` means null.
     #[allow(clippy::option_option)]
     fn compact_length(&mut self) -> Option<Option<usize>> {
         Some(usize::try_from(self.unsigned_varint()?).ok()?.checked_sub(1))
@@ -245,10 +248,10 @@ impl<'a> Fields<'a> {
         self.nullable_string()?
     }
 
-    /// An array; a null one is read as empty.
+    /// Reads a compact array. A null array is read as empty.
     pub fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
         let length = self.compact_length()?.unwrap_or(0);
-        // Every item takes at least a byte, so a broken length can't ask for more memory than the record has.
+        // The length is untrusted. Every item takes at least one byte, so the remaining input bounds the allocation.
         let mut items = Vec::with_capacity(length.min(self.0.len() / 4));
         for _ in 0..length {
             items.push(item(self)?);
@@ -256,7 +259,7 @@ impl<'a> Fields<'a> {
         Some(items)
     }
 
-    /// The tagged fields at the end of a message, with those that `read` does not know left out.
+    /// Reads the tagged fields at the end of a message, calling `read` with each tag and its data. `read` may ignore unknown tags.
     pub fn tagged(&mut self, mut read: impl FnMut(u64, &mut Fields<'a>) -> Option<()>) -> Option<()> {
         for _ in 0..self.unsigned_varint()? {
             let tag = self.unsigned_varint()?;

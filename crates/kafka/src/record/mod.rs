@@ -30,7 +30,7 @@ pub fn is_valid_topic_name(name: &str) -> bool {
     letters && !name.is_empty() && name.len() <= 249 && name != "." && name != ".."
 }
 
-/// A topic that is created again under the same name gets another id (KIP-516).
+/// A topic's id. A topic that is recreated with the same name gets a new id (KIP-516).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TopicId(pub u32);
 
@@ -43,7 +43,7 @@ impl DirectoryId {
     pub const UNASSIGNED: DirectoryId = DirectoryId(0);
 }
 
-/// Prints as in Kafka: `orders-0`.
+/// A topic name and partition number. Displays as in Kafka: `orders-0`.
 #[derive(Clone, Debug, Eq, Serialize, Deserialize)]
 pub struct TopicPartition {
     pub topic: Topic,
@@ -56,7 +56,7 @@ impl TopicPartition {
     }
 }
 
-// Names are shared, so most comparisons need not look at the letters.
+// Topic names are shared `Rc`s, so a pointer comparison usually avoids comparing the strings.
 impl PartialEq for TopicPartition {
     fn eq(&self, other: &Self) -> bool {
         self.partition == other.partition && (Rc::ptr_eq(&self.topic, &other.topic) || self.topic == other.topic)
@@ -81,7 +81,7 @@ impl Ord for TopicPartition {
     }
 }
 
-/// The usual order of names, without looking at the letters of a shared one.
+/// Compares topic names lexicographically, with a fast path for the same `Rc`.
 pub fn compare_topics(one: &Topic, other: &Topic) -> Ordering {
     if Rc::ptr_eq(one, other) { Ordering::Equal } else { one.cmp(other) }
 }
@@ -92,25 +92,26 @@ impl fmt::Display for TopicPartition {
     }
 }
 
-/// The producer and its sequence number: a record keeps this identity through retries and copies.
+/// Identifies a record by its producer and send number. The id stays the same across retries and replication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RecordId {
-    /// The producer's node.
+    /// The producer's node id.
     pub producer: i32,
     /// The number of sends before this one.
     pub number: u32,
 }
 
+/// A Kafka record.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Record {
-    /// The send it comes from; records that Kafka writes itself (by coordinators, markers) have none.
+    /// The id given when the record was sent. `None` for records that Kafka writes itself, such as coordinator records and markers.
     pub id: Option<RecordId>,
     pub key: Option<Rc<str>>,
     /// `None` is a tombstone.
     pub value: Option<Rc<str>>,
     /// The CreateTime, in milliseconds.
     pub timestamp_ms: i64,
-    /// What a group coordinator wrote, in typed form; `key` and `value` hold a short text of it.
+    /// The typed contents of a coordinator's record or marker. `key` and `value` hold at most a short text summary.
     pub coordinator: Option<Rc<coordinator::CoordinatorRecord>>,
 }
 
@@ -136,6 +137,7 @@ pub const BATCH_HEADER_BYTES: i32 = format::HEADER as i32;
 /// The producer id of a batch that isn't idempotent.
 pub const NO_PRODUCER_ID: i64 = -1;
 
+/// Whether a batch holds ordinary records, transactional records or a marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum BatchKind {
     /// Ordinary records.
@@ -152,7 +154,7 @@ pub enum BatchKind {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RecordBatch {
     pub base_offset: i64,
-    /// Compaction may have removed records in between.
+    /// The last offset of the batch. Compaction may have removed records up to this offset.
     pub last_offset: i64,
     /// The epoch of the leader that appended the batch.
     pub leader_epoch: i32,
@@ -166,12 +168,12 @@ pub struct RecordBatch {
     pub records: Records,
 }
 
-/// The records of a batch, which never change.
+/// The immutable records of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Records {
-    /// Those of simulated clients and of Kafka itself, each with its offset delta.
+    /// Records from simulated clients or from Kafka itself, each with its offset delta.
     Simulated(Rc<[(i32, Record)]>),
-    /// Those of a stock client.
+    /// Records from a stock client, kept as bytes.
     Sent(Rc<Sent>),
 }
 
@@ -193,7 +195,7 @@ impl Records {
         self.len() == 0
     }
 
-    /// Each record with its offset delta, but none of a stock client.
+    /// Each simulated record with its offset delta. Empty for a stock client's batch.
     pub fn simulated(&self) -> &[(i32, Record)] {
         match self {
             Records::Simulated(records) => records,
@@ -203,7 +205,7 @@ impl Records {
 }
 
 impl RecordBatch {
-    /// A batch without a producer that no leader has appended yet.
+    /// Creates a batch that has no producer id and has not been appended yet.
     pub fn new(records: impl IntoIterator<Item = Record>) -> RecordBatch {
         let records: Rc<[(i32, Record)]> = (0..).zip(records).collect();
         RecordBatch {
@@ -235,7 +237,7 @@ impl RecordBatch {
         }
     }
 
-    /// The latest timestamp of its records; `None` if compaction has left none.
+    /// The largest record timestamp, or `None` if compaction has removed all records.
     pub fn max_timestamp_ms(&self) -> Option<i64> {
         match &self.records {
             Records::Simulated(records) => records.iter().map(|(_, record)| record.timestamp_ms).max(),
@@ -247,7 +249,8 @@ impl RecordBatch {
         self.last_offset + 1
     }
 
-    /// The records with their offsets. Those of a stock client don't show what they hold: see [`RecordBatch::open`].
+    /// The records with their offsets. A stock client's records are placeholders without key or value; use [`RecordBatch::decode`] to get
+    /// those.
     pub fn iter(&self) -> impl Iterator<Item = (i64, &Record)> {
         let sent = if let Records::Sent(sent) = &self.records { Some(sent.iter()) } else { None };
         let all = self.records.simulated().iter().map(|(delta, record)| (*delta, record)).chain(sent.into_iter().flatten());

@@ -1,4 +1,4 @@
-//! The batches of Produce requests, as recordings have them: what the cluster needs of each, and not much more.
+//! The compact serialization of Produce batches in recordings, which keeps little more than the cluster needs.
 
 use super::format::Header;
 use super::{RecordBatch, Records, TopicPartition};
@@ -13,7 +13,7 @@ struct Recorded {
     count: i32,
     attributes: i16,
     base_timestamp_ms: i64,
-    /// From the first to the latest timestamp.
+    /// The largest timestamp minus the base timestamp.
     lasts_ms: i64,
     producer_id: i64,
     producer_epoch: i16,
@@ -21,13 +21,14 @@ struct Recorded {
     records: Contents,
 }
 
-/// Older recordings have an `Option<Bytes>` here, which reads as the first two.
+/// The records of a recorded batch. Older recordings have an `Option<Bytes>` here, which deserializes as the first two variants.
 #[derive(Default, Serialize, Deserialize)]
 enum Contents {
     #[default]
     LeftOut,
     Bytes(Bytes),
-    /// No stock client sends such a batch, but a stored world can have it in flight. The fields above stay empty.
+    /// A batch that no stock client sends, but that can be in flight in a stored world. The other fields of `RecordedBatch` keep their
+    /// defaults.
     Batch(RecordBatch),
 }
 
@@ -50,7 +51,7 @@ impl Recorded {
         Recorded { records: Contents::Batch(batch.clone()), ..Recorded::default() }
     }
 
-    /// `None` if no client could have sent it.
+    /// Converts back to a batch. Returns `None` if no client could have sent it.
     fn batch(self) -> Option<RecordBatch> {
         let Recorded { size, crc, count, attributes, base_timestamp_ms, lasts_ms, producer_id, producer_epoch, base_sequence, records } =
             self;

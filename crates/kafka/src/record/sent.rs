@@ -1,7 +1,7 @@
-//! Records that a stock client sent. They stay the bytes that they are, and are opened only when somebody looks, and to compact them.
+//! Records sent by stock clients. They are kept as raw bytes, and decoded only for inspection and compaction.
 //!
-//! A recording leaves most of these bytes out, and its replay must come to the same state. So nothing that the cluster does depends on them,
-//! except in compacted topics, whose records a recording keeps.
+//! A recording omits most of these bytes, and its replay must reach the same state. Therefore the cluster's behaviour never depends on
+//! them, except in compacted topics, whose records a recording keeps.
 
 use super::compression::Compression;
 use super::format::{CONTROL, HEADER, Header, Stored, TRANSACTIONAL};
@@ -13,29 +13,30 @@ use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-/// How many letters of a key or value are shown.
+/// The maximum number of characters shown of a key or value.
 const MOST_SHOWN: usize = 2_000;
-/// A recording has the bytes of batches up to this size.
+/// Recordings keep the bytes of batches up to this size.
 const SMALL: i32 = 512;
-/// More records in a batch are a mistake, or meant to keep whoever looks at them busy.
+/// A batch that claims more records than this is corrupt or malicious, and would be slow to iterate over.
 const MOST_RECORDS: i32 = 10_000_000;
 
-/// The records of a batch as its client sent them. Timestamps are those of the cluster's clock, but not in the bytes.
+/// The records of a batch as a stock client sent them. The timestamps in `header` are converted to the cluster's clock; those in `bytes`
+/// are not.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Parts")]
 pub struct Sent {
     pub(super) header: Header,
     /// The offset delta of each record, if compaction has removed some.
     deltas: Option<Rc<[i32]>>,
-    /// Whether every replay has the bytes, because the topic was compacted when they were sent.
+    /// Whether recordings keep the bytes, because the topic was compacted when the batch was sent.
     is_kept: bool,
-    /// The whole batch; `None` if the recording has left it out.
+    /// The whole encoded batch, or `None` if the recording omitted it.
     pub(super) bytes: Option<Bytes>,
-    /// Stands for each of the records as long as nobody opens them.
+    /// The record without key or value that represents each record when the batch is not decoded.
     closed: Record,
 }
 
-/// What a stored world has of it: the offset deltas, whether it is kept, and its bytes if it is.
+/// The serialized form of `RawRecords`: the header, the offset deltas, `is_kept`, and the bytes if they are kept.
 type Parts = (Header, Option<Rc<[i32]>>, bool, Option<Bytes>);
 
 impl Serialize for Sent {
@@ -51,22 +52,22 @@ impl From<Parts> for Sent {
     }
 }
 
-/// Why nobody can see what a record holds.
+/// The reason why a record's contents are unavailable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Closed {
-    /// The recording has left it out.
+    /// The recording omitted the bytes.
     LeftOut,
-    /// It is damaged, or compressed in a way that this program doesn't read.
+    /// The bytes are corrupt, or use a compression codec that this program doesn't support.
     Unreadable(Compression),
 }
 
-/// The records of a batch without compression.
+/// The decompressed records of a batch.
 pub(crate) struct Opened {
     header: Header,
     data: Vec<u8>,
 }
 
-// With and without the bytes it is the same state: their checksum stands for them.
+// Equality ignores the bytes, which a recording may omit; the checksum in the header represents them.
 impl PartialEq for Sent {
     fn eq(&self, other: &Self) -> bool {
         (self.header, &self.deltas, self.is_kept) == (other.header, &other.deltas, other.is_kept)
@@ -103,12 +104,12 @@ impl Sent {
         (self.header.base_timestamp_ms, self.header.max_timestamp_ms)
     }
 
-    /// How its client compressed it.
+    /// The compression codec that the client used.
     pub fn compression(&self) -> Compression {
         Compression::of(self.header.attributes).unwrap_or(Compression::None)
     }
 
-    /// The size of the whole batch.
+    /// The size of the whole batch, including the header.
     pub(super) fn size_bytes(&self) -> i32 {
         self.header.size as i32
     }
@@ -121,7 +122,7 @@ impl Sent {
         self.header.count as usize
     }
 
-    /// The records by their offset deltas, without what they hold.
+    /// Each record's offset delta, with a placeholder record that has no key or value.
     pub(super) fn iter(&self) -> impl Iterator<Item = (i32, &Record)> {
         (0..self.header.count).map(|index| (self.deltas.as_ref().map_or(index, |deltas| deltas[index as usize]), &self.closed))
     }
@@ -135,17 +136,17 @@ impl Sent {
         Ok(Opened { header, data: data.ok_or(Closed::Unreadable(compression))? })
     }
 
-    /// Its bytes for those who can't open a compressed batch.
+    /// The batch re-encoded without compression, for programs that lack the codecs.
     fn uncompressed(&self) -> Option<Bytes> {
         self.open().ok().map(|opened| opened.header.write(&opened.data).into())
     }
 
-    /// Opens it if compaction may look into it.
+    /// Decompresses the records only if recordings keep them, so that compaction behaves the same in a replay.
     pub(crate) fn open_kept(&self) -> Option<Opened> {
         self.open().ok().filter(|_| self.is_kept)
     }
 
-    /// What compaction leaves of it.
+    /// Returns the batch with only the records whose flag in `stays` is true.
     pub(crate) fn only(&self, opened: &Opened, stays: &[bool]) -> Sent {
         let records = opened.records();
         let ahead_ms = opened.header.max_timestamp_ms - self.header.max_timestamp_ms;
@@ -160,7 +161,11 @@ impl Sent {
 }
 
 impl RecordBatch {
-    /// The batch that a stock client sent (`LogValidator`, `ProduceRequest.validateRecords`). The client's clock is `ahead_ms` of the cluster's.
+    /// Parses and validates a batch from a stock client (`LogValidator`, `ProduceRequest.validateRecords`). The client's clock is
+    /// `ahead_ms` ahead of the cluster's.
+    ///
+    /// # Errors
+    /// CORRUPT_MESSAGE if the batch can't be parsed or its checksum is wrong, INVALID_RECORD if its header is invalid or bytes follow it.
     pub fn sent(bytes: Bytes, ahead_ms: i64) -> Result<RecordBatch, ErrorCode> {
         let header = Header::read(&bytes).map_err(|_| ErrorCode::CorruptMessage)?;
         if header.size != bytes.len() {
@@ -187,14 +192,14 @@ impl RecordBatch {
         })
     }
 
-    /// Whether it is just as a stock client sends it.
+    /// Whether this is a stock client's batch in its original form, with no offset or leader epoch assigned.
     pub(crate) fn is_as_sent(&self) -> bool {
         let Records::Sent(sent) = &self.records else { return false };
         RecordBatch::with(sent.header, None).is_ok_and(|batch| batch == *self)
     }
 
-    /// What a stock client gets whose clock is `ahead_ms` of the cluster's: the first bytes, which the leader has changed, and the others. `None`
-    /// if a recording has left them out.
+    /// Encodes the batch for a stock client whose clock is `ahead_ms` ahead of the cluster's. Returns the first 16 bytes, which contain the
+    /// offset and leader epoch set by the leader, and the remaining bytes. Returns `None` if a recording omitted the bytes.
     pub fn to_bytes(&self, ahead_ms: i64) -> Option<([u8; 16], Bytes)> {
         const CHANGED: usize = 16;
         let bytes = match &self.records {
@@ -248,7 +253,10 @@ impl RecordBatch {
         header.write(&bytes)
     }
 
-    /// All records with their offsets and with what they hold.
+    /// Decodes all records, with their offsets. Binary keys and values of stock clients become hexadecimal, and long ones are truncated.
+    ///
+    /// # Errors
+    /// Fails if a recording omitted the bytes, or they can't be decompressed or parsed.
     pub fn open(&self) -> Result<Vec<(i64, Record)>, Closed> {
         let Records::Sent(sent) = &self.records else { return Ok(self.iter().map(|(offset, record)| (offset, record.clone())).collect()) };
         let opened = sent.open()?;
@@ -261,7 +269,7 @@ impl RecordBatch {
         Ok(opened.records().iter().map(read).collect())
     }
 
-    /// The record at an offset; `None` if it has none there.
+    /// Decodes the record at `offset`. Returns `None` if the batch has no record there.
     pub fn record_at(&self, offset: i64) -> Option<Result<Record, Closed>> {
         let (_, record) = self.iter().find(|(at, _)| *at == offset)?;
         if let Records::Simulated(_) = self.records {
@@ -270,7 +278,7 @@ impl RecordBatch {
         self.open().map(|records| records.into_iter().find(|(at, _)| *at == offset).map(|(_, record)| record)).transpose()
     }
 
-    /// The keys of its records; `None` if some recordings leave them out.
+    /// The keys of the batch's records. Returns `None` if a recording would omit the bytes, or they can't be decoded.
     pub fn known_keys(&self) -> Option<BTreeSet<Rc<str>>> {
         if let Records::Sent(sent) = &self.records
             && sent.size_bytes() > SMALL
@@ -281,7 +289,7 @@ impl RecordBatch {
         Some(self.open().ok()?.into_iter().filter_map(|(_, record)| record.key).collect())
     }
 
-    /// Whether a compacted topic refuses it, because a record has no key. Of a batch that a recording may leave out, nobody says so.
+    /// Whether a record has no key, which a compacted topic rejects. Always false for a stock client's batch that is not marked as kept.
     pub(crate) fn lacks_key(&self) -> bool {
         match &self.records {
             Records::Simulated(records) => records.iter().any(|(_, record)| record.key.is_none()),
@@ -292,14 +300,14 @@ impl RecordBatch {
         }
     }
 
-    /// As a recording has it: without its bytes, unless they are few or its topic `is_compacted`. What is left is no longer compressed.
+    /// The batch as stored in a recording: its bytes are dropped unless it is small or its topic is compacted. Kept bytes are uncompressed.
     pub fn recorded(&self, is_compacted: bool) -> RecordBatch {
         let Records::Sent(sent) = &self.records else { return self.clone() };
         let bytes = if is_compacted || sent.size_bytes() <= SMALL { sent.uncompressed() } else { None };
         RecordBatch { records: Records::Sent(Rc::new(Sent { bytes, ..(**sent).clone() })), ..self.clone() }
     }
 
-    /// The same batch for a compacted topic, whose records every replay has.
+    /// Marks the batch as belonging to a compacted topic, so that every replay has its records.
     pub fn kept(&self) -> RecordBatch {
         match &self.records {
             Records::Sent(sent) => {
@@ -310,7 +318,7 @@ impl RecordBatch {
     }
 }
 
-/// Text as text, and other bytes in hexadecimal.
+/// Formats a key or value for display: text as it is, other bytes in hexadecimal.
 fn shown(bytes: &[u8]) -> Rc<str> {
     let is_text = |text: &&str| !text.chars().any(|c| c.is_control() && !c.is_whitespace());
     let mut shown: String = match std::str::from_utf8(bytes).ok().filter(is_text) {

@@ -1,4 +1,4 @@
-//! What coordinators keep about share groups: their members, and what they have done with each record (KIP-932).
+//! The share group state that coordinators store: the members, and the delivery state of each record (KIP-932).
 
 use super::{Topic, TopicId, TopicPartition};
 use crate::sim::SortedMap;
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// A partition as one share group reads it (SharePartitionKey). A topic that is created again is another one.
+/// Identifies a share partition: a group and a partition (`SharePartitionKey`). A recreated topic has a new id, and so a different key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ShareKey {
     pub group: Rc<str>,
@@ -14,18 +14,18 @@ pub struct ShareKey {
     pub topic_id: TopicId,
 }
 
-/// What a share group has done with a record (RecordState).
+/// The delivery state of a record in a share group (`RecordState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum RecordState {
-    /// Any member can get it.
+    /// Any member can acquire the record.
     Available,
-    /// A member has it.
+    /// A member holds the record's acquisition lock.
     Acquired,
-    /// A member has accepted it.
+    /// A member has accepted the record.
     Acknowledged,
-    /// It is being written to the dead-letter queue (KIP-1191).
+    /// The record is being written to the dead-letter queue (KIP-1191).
     Archiving,
-    /// Nobody gets it again.
+    /// The record will not be delivered again.
     Archived,
 }
 
@@ -36,7 +36,7 @@ impl RecordState {
     }
 }
 
-/// Neighbouring records in the same state (PersisterStateBatch).
+/// A range of consecutive records in the same state (`PersisterStateBatch`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StateBatch {
     pub first: i64,
@@ -45,32 +45,32 @@ pub struct StateBatch {
     pub delivery_count: i32,
 }
 
-/// What a share coordinator knows about a partition (ShareGroupOffset).
+/// The state that a share coordinator stores for a share partition (`ShareGroupOffset`).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareState {
-    /// -1 until a leader has written it.
+    /// The share partition's start offset, or -1 until it has been written.
     pub start_offset: i64,
-    /// Changes whenever the start offset is set from outside.
+    /// Changes whenever an administrator sets the start offset.
     pub state_epoch: i32,
-    /// The leader that last read or wrote it.
+    /// The epoch of the leader that last read or wrote this state.
     pub leader_epoch: i32,
-    /// The records from the start offset on whose state was written, in ascending order.
+    /// The stored states of records from the start offset on, sorted by offset.
     pub batches: Vec<StateBatch>,
 }
 
-/// A partition of the topic that has this id.
+/// A partition together with its topic's id.
 pub type IdPartition = (TopicPartition, TopicId);
 
 /// A share group as it is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareGroupMetadata {
-    /// Changes with the members, their topics, and the partitions of these.
+    /// The group epoch. It changes when the members, their subscribed topics, or those topics' partitions change.
     pub epoch: i32,
     /// The group's epoch when partitions were last assigned.
     pub assignment_epoch: i32,
     /// The members by id.
     pub members: SortedMap<Rc<str>, ShareMember>,
-    /// The partitions that a share coordinator knows; only these are assigned.
+    /// The partitions whose state a share coordinator has initialized. Only these are assigned.
     pub initialized: BTreeSet<IdPartition>,
 }
 
@@ -81,8 +81,8 @@ pub struct ShareMember {
     pub epoch: i32,
     pub previous_epoch: i32,
     pub topics: Vec<Topic>,
-    /// What it will have with its next heartbeat.
+    /// The target assignment, which the member receives with its next heartbeat.
     pub target: Vec<TopicPartition>,
-    /// What it has, in ascending order.
+    /// The member's current assignment, in ascending order.
     pub assignment: Vec<TopicPartition>,
 }

@@ -1,7 +1,7 @@
 //! A broker's share coordinator: the state of share partitions in those partitions of `__share_group_state` that it leads
 //! (ShareCoordinatorShard).
 //!
-//! Kafka writes changes, and everything now and then. Here each record holds everything, which replaying it can't tell apart.
+//! Kafka writes deltas with periodic snapshots. Here every record is a full snapshot, which gives the same result on replay.
 
 use crate::errors::ErrorCode;
 use crate::group;
@@ -19,6 +19,7 @@ pub fn partition_for(key: &ShareKey, partitions: usize) -> i32 {
     group::partition_for(&text, partitions as u32) as i32
 }
 
+/// The persisted share partition states in the `__share_group_state` partitions that this broker leads.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct ShareCoordinator {
     /// The states, by the partition of `__share_group_state` that holds them.
@@ -45,12 +46,12 @@ impl ShareCoordinator {
         self.led.insert(partition, states);
     }
 
-    /// The broker no longer leads a partition.
+    /// Unloads a `__share_group_state` partition that this broker no longer leads.
     pub fn resign(&mut self, partition: i32) {
         self.led.remove(&partition);
     }
 
-    /// Whether this broker keeps the states of a partition.
+    /// Whether this broker has loaded this partition of `__share_group_state`.
     pub fn leads(&self, partition: i32) -> bool {
         self.led.contains_key(&partition)
     }
@@ -59,7 +60,11 @@ impl ShareCoordinator {
         self.led.get(&partition)?.get(key)
     }
 
-    /// The state of a share partition after a request.
+    /// Computes the state of a share partition after a request, without storing it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this broker is not the coordinator, the request has a fenced epoch, or the share partition is not initialized.
     pub fn next(&self, partition: i32, request: &ShareRequest) -> Result<ShareState, ErrorCode> {
         let states = self.led.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
         match request {
@@ -93,7 +98,7 @@ impl ShareCoordinator {
         }
     }
 
-    /// Takes over a state that is being written.
+    /// Stores a state that is being written, or removes it if `state` is `None`.
     pub fn put(&mut self, partition: i32, key: &ShareKey, state: Option<ShareState>) {
         if let Some(states) = self.led.get_mut(&partition) {
             match state {
@@ -103,7 +108,7 @@ impl ShareCoordinator {
         }
     }
 
-    /// The states of a deleted topic, with the partitions that hold them.
+    /// Returns the keys of a topic's share partitions, each with the `__share_group_state` partition that stores it.
     pub fn of_topic(&self, topic: &str) -> Vec<(i32, ShareKey)> {
         let of = |(partition, states): (&i32, &SortedMap<ShareKey, ShareState>)| {
             let keys = states.keys().filter(|key| *key.partition.topic == *topic);
@@ -113,7 +118,7 @@ impl ShareCoordinator {
     }
 }
 
-/// The record that keeps a state; without one, a tombstone.
+/// Builds the record that stores a state, or a tombstone if `state` is `None`.
 pub fn record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> Record {
     let value =
         state.map(|state| format!("start={} epoch={} batches={}", state.start_offset, state.state_epoch, state.batches.len()).into());
@@ -122,7 +127,7 @@ pub fn record(key: &ShareKey, state: Option<&ShareState>, timestamp_ms: i64) -> 
     Record { id: None, key: Some(name), value, timestamp_ms, coordinator: Some(Rc::new(typed)) }
 }
 
-/// Lays new batches over old ones, and leaves out what lies before the start offset (PersisterStateBatchCombiner).
+/// Overlays new state batches on old ones and drops everything below the start offset (PersisterStateBatchCombiner).
 fn combine(old: &[StateBatch], new: &[StateBatch], start_offset: i64) -> Vec<StateBatch> {
     let mut batches = old.to_vec();
     for batch in new {

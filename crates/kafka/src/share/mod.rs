@@ -1,4 +1,5 @@
-//! What brokers need for share groups (KIP-932): the partitions whose records they hand out, and what a share coordinator remembers of them.
+//! The broker side of share groups (KIP-932): share partitions, which deliver records, and the share coordinator, which persists their
+//! state.
 
 pub mod coordinator;
 pub mod partition;

@@ -1,6 +1,7 @@
-//! A partition as one share group reads it: which records are out, with whom, until when, and how often they were delivered (SharePartition).
+//! One share group's view of a partition: which records are acquired, by which member, until when, and their delivery counts
+//! (SharePartition).
 //!
-//! Kafka keeps one state for a batch until its records differ. Here each record always has its own, which gives the same answers.
+//! Kafka keeps one state per batch until its records diverge. Here each record always has its own state, which gives the same results.
 
 use crate::errors::ErrorCode;
 use crate::protocol::share::{Acknowledgement, AcknowledgementBatch, AcquiredRecords};
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// What the group's configuration allows.
+/// The group settings that control record acquisition and redelivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareLimits {
     /// `share.record.lock.duration.ms`.
@@ -27,43 +28,43 @@ pub struct ShareLimits {
 }
 
 impl ShareLimits {
-    /// From how many deliveries on a batch is handed out in ever smaller portions, so that a poison record ends up alone (KAFKA-17541).
+    /// The delivery count from which a batch is delivered in ever smaller portions, to isolate a poison record (KAFKA-17541).
     fn throttles_from(&self) -> i32 {
         ((self.deliveries + 1) / 2).max(2)
     }
 
-    /// The state of a record that is given up.
+    /// The next state of a record that will not be delivered again.
     fn archived(&self) -> RecordState {
         if self.dead_letters { RecordState::Archiving } else { RecordState::Archived }
     }
 
-    /// The state of a record that was given back.
+    /// The next state of a released record: available again, unless it has reached the delivery count limit.
     fn given_back(&self, delivery_count: i32) -> RecordState {
         if delivery_count >= self.deliveries { self.archived() } else { RecordState::Available }
     }
 }
 
-/// A request for records.
+/// A member's request to acquire records.
 #[derive(Clone, Copy, Debug)]
 pub struct Demand<'a> {
     pub member: &'a Rc<str>,
     /// `max.poll.records`.
     pub records: i32,
-    /// How many of them other partitions have left over.
+    /// How many records the fetch may still acquire after the partitions handled before this one.
     pub remaining: i64,
-    /// Whether that is a limit and not a hint.
+    /// Whether the record count is a strict limit (`share.acquire.mode=record_limit`). Otherwise whole batches are acquired.
     pub is_limit: bool,
 }
 
-/// A record between the start offset and the last one handed out (InFlightState).
+/// The state of a record between the start offset and the last acquired offset (InFlightState).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct InFlight {
     state: RecordState,
     delivery_count: i32,
-    /// Who has it.
+    /// The member that has acquired the record.
     member: Option<Rc<str>>,
     locked_until: Micros,
-    /// While a new state is being written: who had it before.
+    /// While a new state is being written, the previous holder, for rollback.
     former: Option<Rc<str>>,
     is_changing: bool,
 }
@@ -73,7 +74,7 @@ impl InFlight {
         InFlight { state, delivery_count, member: None, locked_until: 0, former: None, is_changing: false }
     }
 
-    /// Its new state counts before it is written.
+    /// Makes the new state effective without waiting for the write.
     fn take_effect(&mut self) {
         (self.is_changing, self.former) = (false, None);
     }
@@ -83,28 +84,29 @@ impl InFlight {
     }
 }
 
-/// What a partition tells of a record.
+/// A read-only view of one record's delivery state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SharedRecord<'a> {
     pub offset: i64,
     pub state: RecordState,
     pub delivery_count: i32,
-    /// Who has it, and until when.
+    /// The member that has acquired the record, and when its lock expires.
     pub held: Option<(&'a Rc<str>, Micros)>,
 }
 
+/// The delivery state that a partition leader keeps for one share group (SharePartition).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct SharePartition {
     pub key: ShareKey,
     pub leader_epoch: i32,
     pub state_epoch: i32,
-    /// Whether its state has been read.
+    /// Whether the state has been read from the share coordinator.
     pub is_loaded: bool,
     start_offset: i64,
     end_offset: i64,
     /// Records that were acquired together, by their first offset (InFlightBatch).
     batches: BTreeMap<i64, Vec<InFlight>>,
-    /// No lock runs out before.
+    /// A lower bound on the time at which the next acquisition lock expires.
     next_lock: Option<Micros>,
 }
 
@@ -124,12 +126,12 @@ impl SharePartition {
 
     // ---- getters
 
-    /// Everything before it is settled.
+    /// The share partition start offset. All earlier records are acknowledged or archived.
     pub fn start_offset(&self) -> i64 {
         self.start_offset
     }
 
-    /// When a lock may run out.
+    /// The earliest time at which an acquisition lock may expire.
     pub fn next_lock(&self) -> Option<Micros> {
         self.next_lock
     }
@@ -140,7 +142,7 @@ impl SharePartition {
         records.filter_map(|(offset, record)| Some((offset, record.member.as_ref()?, record.delivery_count)))
     }
 
-    /// The records from the start offset on that were handed out before, whoever has them now.
+    /// Iterates over the tracked records from the start offset on, in whatever state they are.
     pub fn records(&self) -> impl Iterator<Item = SharedRecord<'_>> {
         let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
         let known = records.filter(|(offset, _)| *offset >= self.start_offset);
@@ -161,7 +163,7 @@ impl SharePartition {
         records.get_mut(usize::try_from(offset - first).ok()?)
     }
 
-    /// The first offset that a member could get.
+    /// The first offset that a member could acquire.
     pub fn next_fetch_offset(&self) -> i64 {
         match self.last_cached() {
             Some(last) if self.start_offset <= last => {
@@ -176,14 +178,15 @@ impl SharePartition {
         if self.batches.is_empty() { 0 } else { self.end_offset - self.start_offset + 1 }
     }
 
-    /// Whether there may be records for a member, as far as the locks allow.
+    /// Whether a member may be able to acquire records, given `share.partition.max.record.locks`.
     pub fn can_acquire(&self, limits: &ShareLimits) -> bool {
         self.is_loaded && (self.next_fetch_offset() != self.end_offset + 1 || self.in_flight() < limits.records)
     }
 
-    // ---- the state that is kept
+    // ---- persisted state
 
-    /// Begins with what the share coordinator knows. Returns the records that were on their way to the dead-letter queue.
+    /// Initializes the partition from the share coordinator's state. Returns the batches that still have to be written to the dead-letter
+    /// queue.
     pub fn load(&mut self, state: &ShareState, start_offset: i64) -> Vec<StateBatch> {
         self.is_loaded = true;
         self.state_epoch = state.state_epoch;
@@ -191,7 +194,7 @@ impl SharePartition {
         let mut next = start_offset;
         for batch in &state.batches {
             if batch.first > next {
-                // Records that a former leader handed out without an answer.
+                // A gap in the persisted state: a previous leader delivered these records, but they were never acknowledged.
                 self.insert(next, batch.first - 1, InFlight::new(RecordState::Available, 0));
             }
             self.insert(batch.first, batch.last, InFlight::new(batch.state, batch.delivery_count));
@@ -208,9 +211,9 @@ impl SharePartition {
         }
     }
 
-    // ---- handing out
+    // ---- acquiring records
 
-    /// Hands records out of `data`, which was read from `fetch_offset` on.
+    /// Acquires records for a member from `data`, which was read from the log starting at `fetch_offset`.
     pub fn acquire(
         &mut self,
         now: Micros,
@@ -224,7 +227,7 @@ impl SharePartition {
         let mut last = last.last_offset;
         let mut most = demand.remaining.min(limits.records - self.in_flight());
         if most <= 0 && fetch_offset <= self.end_offset {
-            // Only what was given back can be handed out until the start offset moves.
+            // The in-flight limit is reached, so only released records can be acquired until the start offset advances.
             most = demand.remaining.min(self.end_offset - fetch_offset + 1);
             last = last.min(self.end_offset);
         }
@@ -265,7 +268,7 @@ impl SharePartition {
         acquired
     }
 
-    /// Archives what could be fetched but is no longer in the log, because of retention or compaction.
+    /// Archives available records that retention or compaction has removed from the log.
     fn archive_gone(&mut self, fetch_offset: i64, first: i64) {
         for offset in fetch_offset..first {
             if let Some(record) = self.record_mut(offset).filter(|record| record.is_free()) {
@@ -274,7 +277,7 @@ impl SharePartition {
         }
     }
 
-    /// Hands out records of a batch that was out before. Returns whether there were any.
+    /// Acquires the available records of an in-flight batch for redelivery. Returns whether any were acquired.
     #[allow(clippy::too_many_arguments)]
     fn acquire_again(
         &mut self,
@@ -313,7 +316,7 @@ impl SharePartition {
         got > 0
     }
 
-    /// Hands out records for the first time: whole batches of the log, unless the number of records is a limit.
+    /// Acquires records for their first delivery. Takes whole log batches unless the record count is a strict limit.
     #[allow(clippy::too_many_arguments)]
     fn acquire_new(
         &mut self,
@@ -366,8 +369,8 @@ impl SharePartition {
         self.insert(first, last, taken);
     }
 
-    /// Archives what was just acquired from aborted transactions, and returns the rest. `aborted` has the producer id and first offset of each
-    /// (SharePartition.filterAbortedTransactionalAcquiredRecords).
+    /// Archives the newly acquired records that belong to aborted transactions, and returns the rest. `aborted` holds each transaction's
+    /// producer id and first offset (SharePartition.filterAbortedTransactionalAcquiredRecords).
     pub fn without_aborted(
         &mut self,
         acquired: Vec<AcquiredRecords>,
@@ -406,9 +409,13 @@ impl SharePartition {
         self.next_lock = Some(self.next_lock.map_or(at, |next| next.min(at)));
     }
 
-    // ---- taking back
+    // ---- acknowledging and releasing records
 
-    /// Takes a member's answers, all or none. Returns the changes to be written; [`SharePartition::written`] completes them.
+    /// Applies a member's acknowledgements atomically. Returns the state changes to persist; call `complete_write` with the result.
+    ///
+    /// # Errors
+    ///
+    /// Returns INVALID_RECORD_STATE if the member does not hold one of the records, or renews a lock although renewal is disabled.
     pub fn acknowledge(
         &mut self,
         now: Micros,
@@ -443,7 +450,7 @@ impl SharePartition {
         Ok(changes)
     }
 
-    /// Takes back what a member that is gone had. Returns the changes to be written.
+    /// Releases all records held by a member that has left. Returns the state changes to persist.
     pub fn release(&mut self, member: &Rc<str>, limits: &ShareLimits) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         for (first, records) in &mut self.batches {
@@ -456,7 +463,8 @@ impl SharePartition {
         changes
     }
 
-    /// Takes back what was locked for too long. Others can have it at once. Returns the changes to be written, which need no completion.
+    /// Releases records whose acquisition lock has expired. Returns the state changes to persist. They take effect immediately, without
+    /// `complete_write`.
     pub fn expire(&mut self, now: Micros, limits: &ShareLimits) -> Vec<StateBatch> {
         let (mut changes, mut next) = (Vec::new(), None::<Micros>);
         if self.next_lock.is_none_or(|at| at > now) {
@@ -476,7 +484,7 @@ impl SharePartition {
         changes
     }
 
-    /// Changes are written, or couldn't be. Returns whether the start offset has moved.
+    /// Completes persisted state changes, or rolls them back if `done` is false. Returns whether the start offset advanced.
     pub fn written(&mut self, now: Micros, changes: &[StateBatch], done: bool, limits: &ShareLimits) -> bool {
         for batch in changes {
             for offset in batch.first..=batch.last {
@@ -495,7 +503,8 @@ impl SharePartition {
         done && self.advance_start()
     }
 
-    /// Records have reached the dead-letter queue. Returns the changes to be written, which need no completion.
+    /// Archives records that have been written to the dead-letter queue. Returns the state changes to persist. They take effect
+    /// immediately, without `complete_write`.
     pub fn archive(&mut self, first: i64, last: i64) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         for offset in first..=last {
@@ -507,7 +516,8 @@ impl SharePartition {
         changes
     }
 
-    /// Moves the start offset over settled records (SharePartition.maybeUpdateCachedStateAndOffsets). Returns whether it moved.
+    /// Advances the start offset past acknowledged and archived records (SharePartition.maybeUpdateCachedStateAndOffsets). Returns whether
+    /// it moved.
     pub fn advance_start(&mut self) -> bool {
         let start = self.start_offset;
         let records = self.batches.iter().flat_map(|(first, records)| (*first..).zip(records));
@@ -527,7 +537,7 @@ impl SharePartition {
         self.start_offset > start
     }
 
-    /// The log no longer has anything before `log_start` (SharePartition.updateCacheAndOffsets).
+    /// Advances the start offset to the log start offset after records were deleted (SharePartition.updateCacheAndOffsets).
     pub fn follow_log_start(&mut self, log_start: i64) {
         if log_start <= self.start_offset {
             return;
@@ -544,7 +554,7 @@ impl SharePartition {
     }
 }
 
-/// Gives a record a new state, which counts once it is written.
+/// Starts a record's transition to `state` and adds it to `changes`. The transition completes once it is persisted.
 fn change(record: &mut InFlight, offset: i64, state: RecordState, changes: &mut Vec<StateBatch>) {
     record.state = state;
     record.former = record.member.take();

@@ -1,7 +1,8 @@
-//! A hasher that comes to the same natively and in a browser.
+//! A hasher that gives the same results natively and in WebAssembly.
 
 use std::hash::{DefaultHasher, Hasher};
 
+/// A `DefaultHasher` that hashes `usize` and `isize` as 64 bits on every platform.
 #[derive(Default)]
 pub struct PortableHasher(DefaultHasher);
 
@@ -10,7 +11,7 @@ impl Hasher for PortableHasher {
         self.0.write(bytes);
     }
 
-    // A browser's `usize` has 32 bits. The page must find the state that a server has.
+    // `usize` has 32 bits in WebAssembly, but the page must compute the same state hash as a server.
     fn write_usize(&mut self, value: usize) {
         self.0.write_u64(value as u64);
     }

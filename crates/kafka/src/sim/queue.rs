@@ -1,22 +1,22 @@
-//! The event queue: by time, and among events of the same instant, first in, first out.
+//! The event queue, ordered by time. Events with the same time are first in, first out.
 
 use super::Micros;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// Events by the instant they are due. Ties keep their order, so that a run depends only on its inputs.
+/// A priority queue of events by due time. Ties keep their insertion order, so that a run depends only on its inputs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Queue<E> {
-    /// Instant, sequence number and slot packed into one number, because a heap moves small entries faster.
+    /// Keys that pack the due time, sequence number and slot index into one integer, because a heap moves small entries faster.
     heap: BinaryHeap<Reverse<u128>>,
     events: Vec<E>,
-    /// Slots whose event was taken.
+    /// Indices of the reusable slots in `events`.
     free: Vec<u32>,
     next: u64,
 }
 
-/// The lowest bits of a key are the slot, the next 40 the sequence number, and the upper 64 the instant.
+/// The width of the slot index, in a key's lowest bits. The next 40 bits are the sequence number, and the upper 64 the due time.
 const SLOT_BITS: u32 = 24;
 
 impl<E> Default for Queue<E> {
@@ -34,7 +34,7 @@ impl<E: Copy> Queue<E> {
                 slot
             }
             None => {
-                assert!(self.events.len() >> SLOT_BITS == 0, "fewer events wait than a key has slots for");
+                assert!(self.events.len() >> SLOT_BITS == 0, "too many pending events for the slot index");
                 self.events.push(event);
                 self.events.len() as u32 - 1
             }
@@ -49,7 +49,7 @@ impl<E: Copy> Queue<E> {
         self.heap.peek().map(|Reverse(key)| (key >> 64) as Micros)
     }
 
-    /// The events that wait, in their order.
+    /// The pending events, in the order in which they will be popped.
     pub fn events(&self) -> impl Iterator<Item = (Micros, E)> {
         let mut keys: Vec<u128> = self.heap.iter().map(|Reverse(key)| *key).collect();
         keys.sort();
@@ -60,7 +60,7 @@ impl<E: Copy> Queue<E> {
         ((key >> 64) as Micros, self.events[key as usize & ((1 << SLOT_BITS) - 1)])
     }
 
-    /// Takes the next event and its instant.
+    /// Removes the next event, and returns it with its due time.
     pub fn take(&mut self) -> Option<(Micros, E)> {
         let Reverse(key) = self.heap.pop()?;
         self.free.push(key as u32 & ((1 << SLOT_BITS) - 1));

@@ -1,4 +1,4 @@
-//! Seeded random numbers, with one stream per concern. Integers only.
+//! Seeded random integers, with an independent stream for each purpose.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ pub struct Rng {
 }
 
 impl Rng {
-    /// The stream of `seed` for the concern named `label`.
+    /// Creates the stream for `seed` and the purpose named by `label`.
     pub fn stream(seed: u64, label: &str) -> Rng {
         let mut state = seed ^ 0x9e37_79b9_7f4a_7c15;
         for byte in label.bytes() {
@@ -20,6 +20,7 @@ impl Rng {
         rng
     }
 
+    /// Returns the next random 64-bit value.
     pub fn draw(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.state;
@@ -33,17 +34,17 @@ impl Rng {
         ((u128::from(self.draw()) * u128::from(n)) >> 64) as u64
     }
 
-    /// True in `numerator` of `denominator` cases; never if the denominator is 0.
+    /// Returns true with probability `numerator / denominator`; always false if the denominator is 0.
     pub fn ratio(&mut self, numerator: u64, denominator: u64) -> bool {
         numerator > 0 && denominator > 0 && self.below(denominator) < numerator
     }
 
-    /// A duration in `0..=span`.
+    /// A uniformly random duration in `0..=span`.
     pub fn up_to(&mut self, span: i64) -> i64 {
         if span <= 0 { 0 } else { self.below(span as u64 + 1) as i64 }
     }
 
-    /// A duration in `0..=span`, though mostly a short one: half are below a fourteenth of it.
+    /// A random duration in `0..=span`, skewed towards short ones: the median is about `span / 14`.
     pub fn mostly_short(&mut self, span: i64) -> i64 {
         (0..3).fold(span, |span, _| self.up_to(span))
     }

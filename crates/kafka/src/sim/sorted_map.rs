@@ -1,11 +1,11 @@
-//! An ordered map in a sorted vector: a cluster has few of everything, and then it is faster and smaller than a `BTreeMap`.
+//! An ordered map backed by a sorted vector. A cluster's maps are small, and for small maps this is faster and smaller than a `BTreeMap`.
 
 use litemap::LiteMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use std::ops::{Deref, DerefMut};
 
-/// A [`LiteMap`] that is filled one entry at a time. A `LiteMap` is filled by sorting, and each of some two hundred types of maps would bring
-/// a sort of its own: a sixth of the page's program.
+/// A [`LiteMap`] that is collected by inserting one entry at a time. `LiteMap` itself collects by sorting, which would instantiate the sort
+/// for each of about 200 map types and take a sixth of the page's WebAssembly binary.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SortedMap<K, V>(LiteMap<K, V>);
 

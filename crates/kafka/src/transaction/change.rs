@@ -1,4 +1,4 @@
-//! How a transaction changes from one state to the next (TransactionMetadata.prepare…).
+//! The state transitions of a transaction (TransactionMetadata.prepare…).
 
 use crate::errors::ErrorCode;
 use crate::record::TopicPartition;
@@ -7,7 +7,7 @@ use crate::sim::{MILLISECOND, Micros};
 use std::collections::BTreeSet;
 
 impl TransactionMetadata {
-    /// A transactional id that has no producer yet.
+    /// Creates the metadata for a transactional id whose producer has not been initialized yet.
     pub(super) fn new(producer_id: i64, timeout_ms: i32) -> Self {
         TransactionMetadata {
             producer: ProducerIdAndEpoch { id: producer_id, epoch: -1 },
@@ -22,24 +22,26 @@ impl TransactionMetadata {
         }
     }
 
-    /// From when on its coordinator may abort it; `None` without an open transaction.
+    /// The time after which the coordinator may abort the transaction for its timeout; `None` if no transaction is ongoing.
     pub fn aborted_from(&self) -> Option<Micros> {
         let ends_at = (self.started_at_ms + i64::from(self.timeout_ms)) * MILLISECOND;
         (self.state == TransactionState::Ongoing).then_some(ends_at)
     }
 
-    /// The last epoch is kept back, so that a producer can always be fenced.
+    /// Whether the producer id has run out of epochs. The last epoch is reserved so that the producer can always be fenced.
     pub(super) fn is_exhausted(&self) -> bool {
         self.producer.epoch >= i16::MAX - 1
     }
 
-    /// Whether a producer that names its id and epoch is still the latest one, or repeats a request whose response it never got.
+    /// Whether the producer id in an InitProducerId request is the current one, or the request is a retry whose response was lost after an
+    /// id rotation.
     pub(super) fn may_go_on(&self, known: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == -1 || known.id == self.producer.id || known.id == self.previous_id && known.epoch >= i16::MAX - 1
     }
 
-    /// A new producer uses this transactional id, or one that is `known` goes on. It gets the next epoch, or a fresh id if there is none
-    /// (TransactionMetadata.prepareIncrementProducerEpoch, prepareProducerIdRotation).
+    /// Returns the metadata after InitProducerId, from a new producer or from one that passes its id and epoch as `known`. The producer
+    /// gets the next epoch, or `fresh_id` if its epochs are exhausted (TransactionMetadata.prepareIncrementProducerEpoch,
+    /// prepareProducerIdRotation).
     pub(super) fn with_new_producer(
         &self,
         timeout_ms: i32,
@@ -71,7 +73,7 @@ impl TransactionMetadata {
         next
     }
 
-    /// The outcome is decided, in an epoch of its own. `next_id` is for the producer if its epochs are used up.
+    /// Moves to PrepareCommit or PrepareAbort and bumps the epoch. `next_id` is the producer's next id if its epochs are exhausted.
     pub(super) fn prepared(&self, commit: bool, next_id: Option<i64>) -> Self {
         TransactionMetadata {
             producer: ProducerIdAndEpoch { epoch: self.producer.epoch.saturating_add(1), ..self.producer },
@@ -82,13 +84,13 @@ impl TransactionMetadata {
         }
     }
 
-    /// The outcome is decided for a producer that doesn't learn of new epochs.
+    /// Moves to PrepareCommit or PrepareAbort without an epoch bump, for producers that use transaction version 1.
     pub(super) fn prepared_in_same_epoch(&self, commit: bool) -> Self {
         let state = if commit { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
         TransactionMetadata { state, bumps_epoch: false, ..self.clone() }
     }
 
-    /// Every partition has its marker.
+    /// Moves to CompleteCommit or CompleteAbort, after every partition has its marker.
     pub(super) fn completed(&self) -> Self {
         let (producer, previous_id) = match self.next_id {
             Some(id) => (ProducerIdAndEpoch { id, epoch: 0 }, self.producer.id),

@@ -1,9 +1,10 @@
-//! The broker configurations around transactions.
+//! The broker's transaction settings.
 
 use crate::sim::{MILLISECOND, Micros, SECOND};
 use serde::{Deserialize, Serialize};
 
-/// The configuration of the transaction coordinator, and of leaders that ask it (TransactionLogConfig, AddPartitionsToTxnConfig).
+/// The settings of the transaction coordinator, and of partition leaders that add partitions to transactions (TransactionLogConfig,
+/// AddPartitionsToTxnConfig).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TransactionConfig {
     /// `transaction.state.log.num.partitions`.

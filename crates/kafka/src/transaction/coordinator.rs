@@ -1,7 +1,7 @@
 //! A broker's transaction coordinator: the transactions in those partitions of `__transaction_state` that the broker leads.
 //!
-//! Like the group coordinator it never touches a log. Every change is written first and takes effect once it is committed; until then the
-//! transaction is pending, and whoever asks gets CONCURRENT_TRANSACTIONS.
+//! Like the group coordinator, it never accesses a log directly. Every change is written first and takes effect once it is committed. Until
+//! then, requests for that transactional id get CONCURRENT_TRANSACTIONS.
 
 use super::config::TransactionConfig;
 use crate::errors::ErrorCode;
@@ -16,53 +16,54 @@ use crate::sim::{MILLISECOND, Micros, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// What a handler asks its broker to do.
+/// The responses, writes, markers and facts that a coordinator handler returns to its broker.
 #[derive(Debug, Default)]
 pub struct TransactionEffects {
     pub answers: Vec<(Ticket, TransactionResponse)>,
     pub appends: Vec<Append>,
-    /// To be written by the leaders of their partitions.
+    /// Transaction markers to send to the leaders of their partitions.
     pub markers: Vec<EndMarkers>,
     pub facts: Vec<Fact>,
-    /// A producer id was needed, and there was none.
+    /// Whether a request failed because the broker had no unused producer id.
     pub lacks_producer_id: bool,
-    /// The end of a transaction couldn't be written. Call [`TransactionCoordinator::complete_all`] later.
+    /// Whether writing a transaction's completion failed. Call [`TransactionCoordinator::complete_all`] later to retry.
     pub retry: bool,
 }
 
-/// A transactional id.
+/// The coordinator's state for one transactional id.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct Transaction {
     metadata: TransactionMetadata,
-    /// A change is being written.
+    /// Whether a state change is being written.
     pending: bool,
 }
 
 impl Transaction {
-    /// Whether others have to wait. Until all markers are written, the transaction's end is such a change too (TransactionMetadata.prepareComplete).
+    /// Whether a transition is pending, so that requests must be retried. A prepared transaction is pending until all markers are written
+    /// (TransactionMetadata.prepareComplete).
     fn is_changing(&self) -> bool {
         self.pending || self.metadata.state.is_prepared()
     }
 }
 
-/// Why a change is written.
+/// The reason for a write, with the request to respond to once it is committed.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum Purpose {
     NewProducer(Ticket),
     Partitions(Ticket),
-    /// The outcome is decided.
+    /// The transaction moves to PrepareCommit or PrepareAbort.
     Prepare(Asker),
     Complete,
 }
 
-/// Who wants a transaction to end.
+/// The reason why a transaction is being ended.
 #[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
 enum Asker {
-    /// Its producer.
+    /// The producer sent EndTxn.
     Producer(Ticket),
-    /// Its successor, which has to ask again once it has ended.
+    /// A new producer with the same transactional id sent InitProducerId, which it must retry after the abort.
     Successor(Ticket),
-    /// Nobody: it took too long.
+    /// The transaction exceeded its timeout.
     Timeout,
 }
 
@@ -74,8 +75,10 @@ struct Write {
     purpose: Purpose,
 }
 
+/// The transition to write, or the error code to respond with immediately. `Err(ErrorCode::None)` means success without a write.
 type Changed = Result<(TransactionMetadata, Purpose), ErrorCode>;
 
+/// The transactional ids that one broker coordinates, and their pending writes (TransactionCoordinator).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct TransactionCoordinator {
     config: TransactionConfig,
@@ -96,7 +99,11 @@ impl TransactionCoordinator {
         self.transactions.iter().map(|(id, transaction)| (id, &transaction.metadata))
     }
 
-    /// The transaction of an id, if this broker coordinates it.
+    /// Returns the metadata of a transactional id, or `None` if the id is unknown.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the id is empty or this broker is not its coordinator.
     pub fn get(&self, id: &str) -> Result<Option<&TransactionMetadata>, ErrorCode> {
         Ok(self.known(id)?.map(|transaction| &transaction.metadata))
     }
@@ -105,7 +112,7 @@ impl TransactionCoordinator {
         group::partition_for(id, u32::try_from(self.config.num_partitions).unwrap_or(0)) as i32
     }
 
-    /// Loads the transactions of a partition that the broker now leads, and goes on with those that were about to end.
+    /// Loads the transactions of a partition that this broker now leads, and resends the markers of prepared transactions.
     pub fn load<'r>(&mut self, partition: i32, leader_epoch: i32, records: impl Iterator<Item = &'r Record>, out: &mut TransactionEffects) {
         self.unload(partition);
         self.led.insert(partition, leader_epoch);
@@ -120,7 +127,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// The broker no longer leads a partition: waiting requests get NOT_COORDINATOR, and the transactions are forgotten.
+    /// Unloads the transactions of a partition that this broker no longer leads. Waiting requests get NOT_COORDINATOR.
     pub fn resign(&mut self, partition: i32, out: &mut TransactionEffects) {
         self.led.remove(&partition);
         for (_, write) in self.writes.iter().filter(|(_, write)| write.partition == partition) {
@@ -136,7 +143,8 @@ impl TransactionCoordinator {
         self.transactions = transactions;
     }
 
-    /// Handles what concerns a transactional id; brokers do the rest themselves. `fresh_id` gives a new producer id if the broker has one.
+    /// Handles InitProducerId, AddPartitionsToTxn and EndTxn; the broker handles other requests itself. `fresh_id` returns an unused
+    /// producer id if the broker has one.
     pub fn on_request(
         &mut self,
         now: Micros,
@@ -214,7 +222,7 @@ impl TransactionCoordinator {
         }
         match metadata.state {
             TransactionState::PrepareCommit | TransactionState::PrepareAbort => Err(ErrorCode::ConcurrentTransactions),
-            // The open transaction has to end first, in an epoch that fences its producer.
+            // Abort the open transaction first, with an epoch bump that fences the old producer.
             TransactionState::Ongoing => Ok((metadata.prepared(false, None), Purpose::Prepare(Asker::Successor(ticket)))),
             _ => {
                 let needs_id = metadata.is_exhausted() && known.is_none_or(|known| known.epoch == metadata.producer.epoch);
@@ -282,14 +290,14 @@ impl TransactionCoordinator {
         match (metadata.state, commit) {
             _ if transaction.pending => Err(ErrorCode::ConcurrentTransactions),
             (S::Ongoing, _) => Ok((metadata.prepared_in_same_epoch(commit), Purpose::Prepare(Asker::Producer(ticket)))),
-            // It repeats its request.
+            // The producer is retrying a request that already succeeded.
             (S::CompleteCommit, true) | (S::CompleteAbort, false) => Err(ErrorCode::None),
             (S::PrepareCommit, true) | (S::PrepareAbort, false) => Err(ErrorCode::ConcurrentTransactions),
             _ => Err(ErrorCode::InvalidTxnState),
         }
     }
 
-    /// TransactionCoordinator.endTransaction. A producer that repeats its request still has the epoch before the present one.
+    /// Handles EndTxn with an epoch bump (TransactionCoordinator.endTransaction). A retried request still carries the previous epoch.
     fn end(
         &self,
         now: Micros,
@@ -318,7 +326,7 @@ impl TransactionCoordinator {
         match (metadata.state, commit) {
             (S::Ongoing, _) => {}
             (S::CompleteCommit, true) | (S::CompleteAbort, false) if repeated => return Err(ErrorCode::None),
-            // There may be nothing to abort, because nothing was written.
+            // An abort is valid even if the transaction wrote nothing.
             (S::Empty | S::CompleteCommit | S::CompleteAbort, false) if !repeated => {}
             _ => return Err(ErrorCode::InvalidTxnState),
         }
@@ -365,7 +373,7 @@ impl TransactionCoordinator {
         out.appends.push(Append { id: append, partition, records: vec![record] });
     }
 
-    /// A write is committed, so the change takes effect.
+    /// Applies a state change whose write is committed.
     pub fn append_done(&mut self, now: Micros, append: AppendId, out: &mut TransactionEffects) {
         let Some(Write { id, metadata, purpose, .. }) = self.writes.remove(&append) else { return };
         let Some(transaction) = self.transactions.get_mut(&id) else { return };
@@ -408,7 +416,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// A write failed, so nothing changes. Only the end of a transaction is written again.
+    /// Discards a state change whose write failed. Only the completion of a transaction is retried.
     pub fn append_failed(&mut self, append: AppendId, error: ErrorCode, out: &mut TransactionEffects) {
         let Some(Write { id, purpose, .. }) = self.writes.remove(&append) else { return };
         if let Some(transaction) = self.transactions.get_mut(&id) {
@@ -446,7 +454,7 @@ impl TransactionCoordinator {
         led && self.transactions.get(&markers.id).is_some_and(is_it)
     }
 
-    /// Some partitions have their markers, or are gone.
+    /// Records that `partitions` have their markers or no longer exist, and completes the transaction if none remain.
     pub fn markers_written(&mut self, now: Micros, markers: &EndMarkers, partitions: &[TopicPartition], out: &mut TransactionEffects) {
         if self.wants(markers)
             && let Some(transaction) = self.transactions.get_mut(&markers.id)
@@ -466,7 +474,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Tries again to end the transactions whose last write failed.
+    /// Retries completing the transactions whose final write failed.
     pub fn complete_all(&mut self, now: Micros, out: &mut TransactionEffects) {
         let prepared: Vec<Rc<str>> = self.transactions().filter(|(_, t)| t.state.is_prepared()).map(|(id, _)| id.clone()).collect();
         for id in prepared {

@@ -1,4 +1,4 @@
-//! The transaction coordinator. Every transaction ends in an epoch of its own (`transaction.version=2`, KIP-890).
+//! The transaction coordinator. The producer epoch is bumped at the end of every transaction (`transaction.version=2`, KIP-890).
 
 mod change;
 pub mod config;

@@ -1,4 +1,4 @@
-//! Which member of a group gets which partition.
+//! Conformance cases for the client-side assignors, which assign partitions to the members of a group.
 
 use super::Case;
 use super::value::{array, each, steps, texts};

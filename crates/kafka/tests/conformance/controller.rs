@@ -1,4 +1,4 @@
-//! How the controller changes partitions.
+//! Conformance cases for the controller's partition changes: elections, ISR changes and reassignments.
 
 use super::Case;
 use super::value::{array, boolean, each, int32, ints, steps, text};
@@ -21,7 +21,7 @@ fn recovery_name(state: LeaderRecoveryState) -> &'static str {
     }
 }
 
-/// `recovery_key` is the file's name for the recovery state.
+/// Parses a partition registration. `recovery_key` is the JSON key that this file uses for the leader recovery state.
 fn registration(fact: &Value, recovery_key: &str) -> PartitionRegistration {
     PartitionRegistration {
         directories: Vec::new(),

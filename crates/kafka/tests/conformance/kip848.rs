@@ -1,4 +1,5 @@
-//! The consumer protocol: the coordinator's assignors, and how a member comes to its target assignment.
+//! Conformance cases for the consumer protocol (KIP-848): the server-side assignors, and how a member reconciles with its target
+//! assignment.
 
 use super::Case;
 use super::value::{boolean, each, texts};
@@ -15,7 +16,7 @@ use std::rc::Rc;
 fn halves(id: &str) -> (i64, i64) {
     const LETTERS: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let digit = |letter: char| LETTERS.find(letter).expect("base64") as u128;
-    // 22 letters have four bits more than an id, so the first of them drop out here and the last mean nothing.
+    // 22 base64 digits have 132 bits. The top four overflow in this fold and are restored below; the last four are padding.
     let bits = id.chars().map(digit).fold(0u128, |bits, digit| (bits << 6) | digit);
     let first = id.chars().next().map_or(0, digit) >> 2;
     let bits = (bits >> 4) | (first << 124);

@@ -1,4 +1,4 @@
-//! What a log knows of leader epochs and of idempotent producers.
+//! Conformance cases for a log's leader epoch cache and its idempotent producer state.
 
 use super::Case;
 use super::value::{array, each, int, int32, steps, text};
@@ -63,7 +63,7 @@ pub(crate) fn producer_state(facts: &Value) -> Vec<Case> {
                 }
                 AppendCheck::Refused(error) => json!({ "result": error.name() }),
             };
-            // A new leader has nothing but the log, so replaying it must give the same state.
+            // A new leader has only the log, so replaying the log must give the same producer state.
             assert_eq!(ProducerStates::rebuilt(&in_log), states, "rebuilt from the log");
             if let Some(state) = states.get(PRODUCER_ID) {
                 found["stateEpoch"] = json!(state.epoch);

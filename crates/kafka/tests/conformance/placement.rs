@@ -1,4 +1,4 @@
-//! Where new replicas are placed.
+//! Conformance cases for the placement of new replicas.
 
 use super::Case;
 use super::value::{array, each, int, int32, ints, steps};
@@ -34,7 +34,7 @@ impl Chance for MockRandom {
     }
 }
 
-/// The recorded offsets first, then the numbers that [`MockRandom`] draws after as many draws.
+/// A random source that returns the recorded offsets first. It then continues with [`MockRandom`], which has advanced by as many draws.
 struct Recorded {
     offsets: VecDeque<u32>,
     then: MockRandom,

@@ -1,10 +1,8 @@
-//! Hashing, and how producers choose a partition.
+//! Conformance cases for hash functions and for the producers' partitioners.
 
 use super::Case;
 use super::value::{array, boolean, each, int, int32, ints, steps, text, texts};
-use kafka_sim::clients::producer::partitioner::{
-    KeyHash, PartitionQueue, RoundRobinPartitioner, StickyPartitioner, murmur2 as hash,
-};
+use kafka_sim::clients::producer::partitioner::{KeyHash, PartitionQueue, RoundRobinPartitioner, StickyPartitioner, murmur2 as hash};
 use kafka_sim::{group, java};
 use serde_json::{Value, json};
 

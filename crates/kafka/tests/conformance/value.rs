@@ -1,4 +1,4 @@
-//! Reads facts from JSON and compares answers with them.
+//! Helpers that read recorded facts from JSON and compare our results with them.
 
 use super::Case;
 use serde_json::Value;
@@ -34,7 +34,7 @@ pub(crate) fn texts(of: &Value) -> Vec<&str> {
     of.as_array().map_or(&[][..], Vec::as_slice).iter().map(|t| t.as_str().expect("text")).collect()
 }
 
-/// Makes a case of each entry of the array `key`; `answer` returns what was found and what is expected.
+/// Builds a case from each entry of the array `key`. `answer` returns the actual and the expected value.
 pub(crate) fn each(facts: &Value, key: &str, mut answer: impl FnMut(&Value) -> (Value, Value)) -> Vec<Case> {
     let cases = array(facts, key).iter().enumerate();
     cases
@@ -46,7 +46,7 @@ pub(crate) fn each(facts: &Value, key: &str, mut answer: impl FnMut(&Value) -> (
         .collect()
 }
 
-/// Compares a sequence of steps up to the first that differs; `answer` returns what was found and what is expected.
+/// Compares a sequence of steps and returns the first mismatch, or two nulls. `answer` returns the actual and the expected value of a step.
 pub(crate) fn steps<'a>(steps: impl IntoIterator<Item = &'a Value>, mut answer: impl FnMut(&'a Value) -> (Value, Value)) -> (Value, Value) {
     for (i, step) in steps.into_iter().enumerate() {
         let (found, expected) = answer(step);

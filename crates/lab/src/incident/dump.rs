@@ -1,4 +1,5 @@
-//! Reads what `kafka-dump-log.sh --cluster-metadata-decoder` prints: a line for each batch, and one for each record with its fields as JSON.
+//! Parses the output of `kafka-dump-log.sh --cluster-metadata-decoder`: one line per batch, and one line per record with its fields as
+//! JSON.
 
 use super::record::{BrokerChange, Record, Resource, Uuid, directory, fencing, leader, recovery};
 use super::source::{Entry, Fault};
@@ -12,14 +13,15 @@ use std::rc::Rc;
 
 const BATCH: &str = "baseOffset: ";
 const PAYLOAD: &str = "payload: {";
-/// The controller writes smaller batches. A broken number must not ask for more memory than there is.
+/// Limits the placeholder entries for a batch whose records are not printed, so that a corrupt offset cannot exhaust memory. Real batches
+/// are smaller.
 const MOST_UNPRINTED: i64 = 100_000;
 
-/// Reads the batch at the start of `text` into `entries`, and returns its size; `None` at the end.
+/// Parses the batch at the start of `text` into `entries`. Returns its size in bytes, or `None` if no batch is left.
 pub(super) fn batch(text: &str, entries: &mut Vec<Entry>) -> Result<Option<usize>, Fault> {
     let (mut size, mut open) = (0, None);
     for line in text.split_inclusive('\n') {
-        // The tool prints other lines around the batches, and a person may have copied a prompt.
+        // Skip unrecognized lines: the tool prints other lines around the batches, and the user may have copied a shell prompt.
         if line.starts_with(BATCH) {
             if open.is_some() {
                 break;
@@ -47,7 +49,7 @@ pub(super) fn batch(text: &str, entries: &mut Vec<Entry>) -> Result<Option<usize
     }
     let Some((header, batch, time)) = open else { return Ok(None) };
     if entries.is_empty() {
-        // With `--skip-record-metadata`, the tool prints nothing for a control record; without `--cluster-metadata-decoder`, for none.
+        // The tool omits control records with `--skip-record-metadata`, and all records without `--cluster-metadata-decoder`.
         let record = if header.contains(" isControl: true") { Record::Control } else { Record::Unknown };
         let last = number(header, " lastOffset: ").unwrap_or(batch).min(batch + MOST_UNPRINTED);
         entries.extend((batch..=last).map(|offset| Entry { offset, time, batch, record: record.clone() }));
@@ -55,17 +57,17 @@ pub(super) fn batch(text: &str, entries: &mut Vec<Entry>) -> Result<Option<usize
     Ok(Some(size))
 }
 
-/// What follows the mark of a record's line. Kafka 2.8 had no mark if it printed nothing but the payload.
+/// Returns a record line without its leading `|`, or `None` for any other line. Kafka 2.8 omits the `|` when it prints only the payload.
 fn record_line(line: &str) -> Option<&str> {
     line.strip_prefix('|').or_else(|| line.trim_start().starts_with(PAYLOAD).then_some(line))
 }
 
-/// Whether a text has lines of records, as is left of a dump that was searched for some.
+/// Whether the text contains record lines, as the output of `grep` on a dump does.
 pub(super) fn has_records(text: &str) -> bool {
     text.lines().any(|line| line.contains(PAYLOAD) && line.contains("_RECORD\""))
 }
 
-/// The number behind a name that stands in the line.
+/// Parses the number that follows `name` in the line.
 pub(super) fn number(line: &str, name: &str) -> Option<i64> {
     let rest = &line[line.find(name)? + name.len()..];
     let end = rest.find(|c: char| !c.is_ascii_digit() && c != '-').unwrap_or(rest.len());
@@ -74,7 +76,7 @@ pub(super) fn number(line: &str, name: &str) -> Option<i64> {
 
 fn record_of(line: &str) -> Record {
     let Some((before, json)) = line.find('{').map(|at| line.split_at(at)) else {
-        // Older versions name a control record only by its type, and a record that the tool could not read has no fields either.
+        // Older versions print only the type of a control record. A record that the tool could not decode has no fields either.
         return if line.contains(" controlType: ") { Record::Other } else { Record::Unknown };
     };
     let value: Value = serde_json::from_str(json.trim_end()).unwrap_or_default();
@@ -88,7 +90,7 @@ fn record_of(line: &str) -> Record {
     known.unwrap_or(Record::Unknown)
 }
 
-/// Fields that have their default value are left out.
+/// Converts a record's JSON payload. The dump omits fields that have their default value.
 fn read(record: &Value) -> Option<Record> {
     let data = &record["data"];
     let topic = || uuid(&data["topicId"]);
@@ -191,7 +193,7 @@ fn ids(data: &Value, name: &str) -> Option<Vec<i32>> {
     data[name].as_array()?.iter().map(|id| id.as_i64()?.try_into().ok()).collect()
 }
 
-/// Kafka prints them in URL-safe base64.
+/// Parses a UUID, which Kafka prints in URL-safe base64.
 fn uuid(value: &Value) -> Option<Uuid> {
     let bytes = URL_SAFE_NO_PAD.decode(value.as_str()?).ok()?;
     bytes.try_into().ok().map(Uuid::from_be_bytes)

@@ -1,27 +1,28 @@
-//! The log as a short story: changes that follow each other closely are one event, with what happened to each broker and how many partitions
-//! it touched. Between events the cluster was quiet.
+//! Summarizes the metadata log as a list of events. Changes in quick succession form one event, which records what happened to each broker
+//! and how many partitions were affected.
 
 use super::past::{Incident, Subject, Versions, is_active};
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::NO_LEADER;
 
-/// Changes with less time between them belong to one event.
+/// Changes that are less than this far apart belong to the same event.
 const QUIET: i64 = 1_000;
 
+/// A change in a broker's registration state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum BrokerEvent {
     Fenced,
     Stopping,
     Unregistered,
-    /// It registered, and the controller has not let it in yet.
+    /// The broker registered, and the controller has not unfenced it yet.
     Registered,
-    /// It was let in for the first time.
+    /// The broker was unfenced for the first time.
     Joined,
-    /// It was let in again.
+    /// The broker was unfenced again.
     Active,
 }
 
-/// How many partitions and other things an event touched.
+/// The number of partition and configuration changes in an event, by kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     pub lost_leader: usize,
@@ -30,30 +31,31 @@ pub struct Counts {
     pub shrunk: usize,
     pub grown: usize,
     pub reassigned: usize,
-    /// Partitions of a topic that had others before.
+    /// Partitions added to an existing topic.
     pub added: usize,
     pub configured: usize,
 }
 
+/// A group of metadata changes that happened in quick succession.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Event {
-    /// Its moments, beginning with the first that it has something to say of.
+    /// The event covers the moments `from..to`, starting with its first notable change.
     pub from: usize,
     pub to: usize,
-    /// When it began and ended.
+    /// The start and end time, in milliseconds since the Unix epoch.
     pub times: (i64, i64),
-    /// What each broker ended up as and at which moment, in that order.
+    /// Each broker's id, last state change and the moment of that change, in chronological order.
     pub brokers: Vec<(i32, BrokerEvent, usize)>,
     pub controller: Option<i32>,
-    /// The topics, by their indices, that were created and deleted.
+    /// The indices of the topics that were created.
     pub created: Vec<u32>,
     pub deleted: Vec<u32>,
     pub counts: Counts,
-    /// The first moment of anything but brokers.
+    /// The first moment with a notable change to something other than a broker.
     began: Option<usize>,
 }
 
-/// Everything that happened, without the state that the log begins with.
+/// Returns all events in the log, excluding its initial state.
 pub fn events(incident: &Incident) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
     for (moment, change) in incident.moments.iter().enumerate().skip(incident.given) {
@@ -66,11 +68,11 @@ pub fn events(incident: &Incident) -> Vec<Event> {
             event.add(incident, moment, change.subject);
         }
     }
-    // Some changes say nothing new, like the fencing of a broker that has shut down in order.
+    // Drop events without a notable change, such as the fencing of a broker after its controlled shutdown.
     events.retain_mut(|event| {
         let first = event.brokers.iter().map(|(.., moment)| *moment).chain(event.began).min();
         if let Some(first) = first {
-            // A broker registers a moment before it is let in: the time is that of what is said.
+            // Start the event at its first notable change: a broker registers shortly before it is unfenced, and only the latter is shown.
             (event.from, event.times.0) = (first, incident.moments[first].time);
         }
         first.is_some()
@@ -140,7 +142,7 @@ fn broker_event(before: Option<&BrokerRegistration>, after: Option<&BrokerRegist
     let is_same = before.is_some_and(|before| before.epoch == after.epoch);
     Some(match (after.fenced, after.in_controlled_shutdown) {
         (true, _) if !is_same => BrokerEvent::Registered,
-        // A broker that shut down in order is fenced in the end: nothing new.
+        // Fencing is the expected end of a controlled shutdown, so it is not reported.
         (true, true) => return None,
         (true, false) if before.is_some_and(|before| before.fenced) => return None,
         (true, false) => BrokerEvent::Fenced,

@@ -1,7 +1,8 @@
-//! A real cluster's past, read from its metadata log: what its brokers and partitions were at every offset, what hurt, and why.
+//! Reconstructs a real cluster's history from its metadata log: the state of brokers and partitions at every offset, the outages, and their
+//! causes.
 //!
-//! `source`, `wire`, `dump` and `record` read files; `reader` puts them in order; `past` keeps every state. `report` finds what hurt, and `why`
-//! what led to it.
+//! `source`, `wire`, `dump` and `record` parse the files, `reader` orders them, and `past` stores every state. `report` finds outages and
+//! risky elections, and `why` finds their causes.
 
 mod dump;
 pub mod events;

@@ -1,4 +1,4 @@
-//! Everything that the metadata log says, as the states that each broker, partition and configuration has had.
+//! The history that a metadata log records: every state that each broker, partition and configuration has had.
 
 use super::record::{BrokerChange, Record, Resource, Uuid};
 use super::source::{Damage, Entry};
@@ -9,7 +9,8 @@ use crate::world::describe::{broker_lines, topic_lines};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The states of one thing, each with the number of the moment that began it. "After n moments" means the state that the first n left.
+/// The successive states of one object, each with the index of the moment that produced it. "After n moments" means the state after the
+/// first n changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Versions<T>(Vec<(u32, T)>);
 
@@ -29,7 +30,7 @@ impl<T> Versions<T> {
         self.0.last().map(|(_, state)| state)
     }
 
-    /// The states in order, each with its moment.
+    /// Iterates over the states in order, each with the index of its moment.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (usize, &T)> + Clone {
         self.0.iter().map(|(moment, state)| (*moment as usize, state))
     }
@@ -39,37 +40,37 @@ impl<T> Versions<T> {
     }
 }
 
-/// What a record was about.
+/// The object that a metadata record changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
     Broker(i32),
-    /// The index of the topic, and the partition.
+    /// The topic's index and the partition number.
     Partition(u32, i32),
-    /// A topic, by its index, was created or deleted.
+    /// The topic with this index was created or deleted.
     Topic(u32),
-    /// A configuration, by its index in the order of appearance.
+    /// An index into `Incident::configs`.
     Config(u32),
     /// The quorum has a new leader.
     Controller,
 }
 
-/// A change to one thing.
+/// One change to a broker, partition, topic, configuration or the active controller. This module calls such a change a "moment".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment {
     pub offset: i64,
-    /// In milliseconds since 1970.
+    /// Milliseconds since the Unix epoch.
     pub time: i64,
-    /// The offset at which the batch begins: changes of the same batch belong together.
+    /// The base offset of the record's batch. Changes in the same batch belong together.
     pub batch: i64,
     pub subject: Subject,
 }
 
-/// A topic. One that is created again under the same name is another.
+/// The history of a topic. A topic that is recreated under the same name counts as a different topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
     pub name: Rc<str>,
     pub partitions: BTreeMap<i32, Versions<Rc<PartitionRegistration>>>,
-    /// The moments of its creation and deletion.
+    /// The index of the moment that created the topic.
     pub created: usize,
     pub removed: Option<usize>,
 }
@@ -80,7 +81,7 @@ impl Topic {
     }
 }
 
-/// A configuration that was set at some time.
+/// The history of one configuration key on one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     pub resource: Resource,
@@ -92,63 +93,63 @@ pub struct Config {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Controller {
     pub id: i32,
-    /// When the one before it wrote its last record. `None` if that tells nothing, because it might have stood idle without writing any.
+    /// When the previous controller wrote its last record. `None` if the gap may have been ordinary idle time rather than an outage.
     pub after: Option<i64>,
 }
 
-/// The records that a controller writes while it is idle. Not every version does.
+/// The timing of the NoOpRecords that an idle controller writes. Not every Kafka version writes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct NoOps {
-    /// At most so much time lies between two.
+    /// An upper bound on the time between two NoOpRecords.
     every: i64,
-    /// When this controller wrote the last, or else was elected.
+    /// When the current controller wrote its last NoOpRecord, or when it was elected if it has written none.
     last: i64,
 }
 
-/// `metadata.max.idle.interval.ms` by default.
+/// The default of `metadata.max.idle.interval.ms`.
 const IDLE: i64 = 500;
 
-/// Records that are in none of the files. What they changed is known only from the snapshot behind them, if there is one.
+/// A range of offsets that none of the files contains. Their effect is known only from a later snapshot, if there is one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Missing {
     pub from: i64,
     pub to: i64,
 }
 
-/// What a metadata log says about a cluster.
+/// The history of a cluster, reconstructed from its metadata log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Incident {
     pub moments: Vec<Moment>,
-    /// How many moments make up the state that the log begins with.
+    /// The number of leading moments that make up the initial state, which comes from a snapshot.
     pub given: usize,
     pub brokers: BTreeMap<i32, Versions<Option<BrokerRegistration>>>,
     pub topics: Vec<Topic>,
     pub configs: Vec<Config>,
     pub features: BTreeMap<Rc<str>, Versions<i16>>,
     pub controllers: Versions<Controller>,
-    /// The first and last offset, and their times, between which the state is known.
+    /// The first and last offset for which the state is known. `times` has their timestamps.
     pub offsets: Option<(i64, i64)>,
     pub times: (i64, i64),
     pub records: u64,
-    /// Records that a newer Kafka has added, or that are damaged.
+    /// The number of records that are damaged or come from a newer Kafka version.
     pub unknown: u64,
     pub damage: Vec<Damage>,
     pub missing: Vec<Missing>,
     by_id: BTreeMap<Uuid, u32>,
     by_config: BTreeMap<(Resource, Rc<str>), u32>,
     transaction: Option<Vec<Record>>,
-    /// The time of the record before the newest.
+    /// The timestamp of the second-to-last record.
     last_time: i64,
     no_ops: Option<NoOps>,
 }
 
 impl Incident {
-    /// How many moments had passed after the record with this offset.
+    /// Returns the number of moments up to and including the record at `offset`.
     pub fn after_offset(&self, offset: i64) -> usize {
         self.moments.partition_point(|moment| moment.offset <= offset)
     }
 
-    /// The moments that were written in one batch with this one. The controller puts decisions of a few milliseconds into a batch.
+    /// Returns the range of moments in the same batch as `moment`. The controller batches the decisions of a few milliseconds.
     pub fn batch(&self, moment: usize) -> std::ops::Range<usize> {
         let Some(batch) = self.moments.get(moment).map(|moment| moment.batch) else { return moment..moment };
         let from = self.moments[..moment].iter().rposition(|other| other.batch != batch).map_or(0, |before| before + 1);
@@ -156,12 +157,12 @@ impl Incident {
         from..to
     }
 
-    /// How many moments had passed at this time.
+    /// Returns the number of moments up to and including `time`.
     pub fn at_time(&self, time: i64) -> usize {
         self.moments.partition_point(|moment| moment.time <= time)
     }
 
-    /// The cluster as its controllers knew it after so many moments.
+    /// Returns the cluster's metadata after the first `moments` changes.
     pub fn image(&self, moments: usize) -> MetadataImage {
         let mut image =
             MetadataImage { end_offset: self.moments.get(moments).map_or(0, |moment| moment.offset), ..MetadataImage::default() };
@@ -188,7 +189,7 @@ impl Incident {
         image
     }
 
-    /// The answers of `describe brokers` and of `describe topic` for every topic, as a scenario has them.
+    /// Returns the output of `describe brokers`, and of `describe topic` for every topic, in the format of a scenario file.
     pub fn describe(&self, moments: usize) -> String {
         let image = self.image(moments);
         let answer = |command: String, lines: Vec<String>| format!("{command}\n----\n{}\n", lines.join("\n"));
@@ -197,18 +198,18 @@ impl Incident {
         answers.join("\n")
     }
 
-    /// The values that a configuration has had on this resource.
+    /// Returns the history of the configuration `name` on `resource`.
     pub fn config(&self, resource: Resource, name: &str) -> Option<&Versions<Option<Rc<str>>>> {
         let index = *self.by_config.get(&(resource, name.into()))?;
         self.configs.get(index as usize).map(|config| &config.past)
     }
 
-    /// What the controller held of a broker after so many moments.
+    /// Returns a broker's registration after the first `moments` changes.
     pub fn broker(&self, broker: i32, moments: usize) -> Option<&BrokerRegistration> {
         self.brokers.get(&broker)?.after(moments)?.as_ref()
     }
 
-    /// Whether a broker was in the cluster, neither fenced nor shutting down.
+    /// Whether the broker was registered, unfenced and not shutting down after the first `moments` changes.
     pub fn is_active(&self, broker: i32, moments: usize) -> bool {
         self.broker(broker, moments).is_some_and(BrokerRegistration::is_active)
     }
@@ -217,12 +218,12 @@ impl Incident {
         self.topics.get(topic as usize)?.partitions.get(&partition)
     }
 
-    /// A partition as Kafka prints it: `orders-0`.
+    /// Formats a partition name as Kafka does: `orders-0`.
     pub fn name(&self, topic: u32, partition: i32) -> String {
         format!("{}-{partition}", self.topics.get(topic as usize).map_or("", |topic| &topic.name))
     }
 
-    /// The same past with neutral names for topics and racks. Nothing else in it tells whose cluster it was.
+    /// Replaces topic, rack and file names with generic ones. No other data in the history identifies the cluster.
     pub fn neutral(mut self) -> Incident {
         let mut topics: BTreeMap<Rc<str>, Rc<str>> = BTreeMap::new();
         for topic in self.topics.iter_mut().filter(|topic| !is_internal(&topic.name)) {
@@ -255,7 +256,7 @@ impl Incident {
         self.moments.len() - 1
     }
 
-    /// Takes in a record of the log.
+    /// Appends a record of the log to the history.
     pub(super) fn add(&mut self, entry: Entry) {
         let (offset, time) = (entry.offset, entry.time);
         self.records += 1;
@@ -263,7 +264,8 @@ impl Incident {
         self.last_time = self.times.1;
         self.times = (if self.records == 1 && self.given == 0 { time } else { self.times.0 }, time.max(self.times.1));
         match (&entry.record, &mut self.transaction) {
-            // Nobody sees a transaction before it ends (MetadataBatchLoader). A new controller aborts what an old one left.
+            // A transaction's records become visible only when it ends (MetadataBatchLoader). A new controller aborts a transaction that
+            // its predecessor left open.
             (Record::BeginTransaction, _) => self.transaction = Some(Vec::new()),
             (Record::AbortTransaction, _) => self.transaction = None,
             (Record::EndTransaction, _) => {
@@ -276,7 +278,7 @@ impl Incident {
         }
     }
 
-    /// Puts a snapshot in the place of all that is known. Its records get the last offset that it contains.
+    /// Replaces the current state with a snapshot. All of its changes are recorded at `offset`, the last offset that the snapshot covers.
     pub(super) fn replace(&mut self, records: Vec<Record>, offset: i64, time: i64) {
         self.transaction = None;
         let mut left: BTreeSet<Subject> = self.now().collect();
@@ -304,7 +306,7 @@ impl Incident {
         self.times.1 = time.max(self.times.1);
     }
 
-    /// What exists now and would stand in a snapshot.
+    /// Returns the brokers, topics and configurations that currently exist, as a snapshot would list them.
     fn now(&self) -> impl Iterator<Item = Subject> {
         let brokers = self.brokers.iter().filter(|(_, past)| past.last().is_some_and(Option::is_some)).map(|(id, _)| Subject::Broker(*id));
         let topics = (0..).zip(&self.topics).filter(|(_, topic)| topic.removed.is_none()).map(|(index, _)| Subject::Topic(index));
@@ -313,7 +315,8 @@ impl Incident {
         brokers.chain(topics).chain(configs)
     }
 
-    /// What a record of a snapshot says to exist, if it is known already.
+    /// Returns the object that a snapshot record declares, or `None` for a topic or configuration not seen before and for other record
+    /// types.
     fn subject(&self, record: &Record) -> Option<Subject> {
         match record {
             Record::RegisterBroker { broker, .. } => Some(Subject::Broker(*broker)),
@@ -408,7 +411,7 @@ impl Incident {
         topic.removed = Some(moment);
         let name = topic.name.clone();
         self.moment(entry, Subject::Topic(index));
-        // Its configurations go with it (ConfigurationControlManager.deleteTopicConfigs).
+        // Deleting a topic also deletes its configurations (ConfigurationControlManager.deleteTopicConfigs).
         let of_topic =
             |config: &Config| config.resource == Resource::Topic(name.clone()) && config.past.last().is_some_and(Option::is_some);
         let configs: Vec<u32> = (0..).zip(&self.configs).filter(|(_, config)| of_topic(config)).map(|(index, _)| index).collect();
@@ -441,7 +444,7 @@ impl Incident {
         self.moment(entry, Subject::Config(index));
     }
 
-    /// TopicDelta.replay(ClearElrRecord): a change to each partition that has any.
+    /// Clears the ELR and the last known ELR of each affected partition, like TopicDelta.replay(ClearElrRecord).
     fn clear_elr(&mut self, entry: &Entry, name: Option<&str>) {
         let mut found = Vec::new();
         for (id, index) in &self.by_id {
@@ -461,12 +464,12 @@ impl Incident {
     }
 }
 
-/// Whether a broker was in the cluster, neither fenced nor shutting down.
+/// Whether the broker is registered, unfenced and not shutting down.
 pub(super) fn is_active(registration: &Option<BrokerRegistration>) -> bool {
     registration.as_ref().is_some_and(BrokerRegistration::is_active)
 }
 
-/// A number as letters: `a` to `z`, then `aa`.
+/// Formats a number as letters: `a` to `z`, then `aa` and so on.
 fn letters(number: usize) -> String {
     let last = char::from(b'a' + (number % 26) as u8);
     if number < 26 { last.into() } else { format!("{}{last}", letters(number / 26 - 1)) }

@@ -1,21 +1,22 @@
-//! Puts the files of a metadata log together: the snapshot it begins with, then its segments, and a later snapshot where records are missing.
+//! Reads the files of a metadata log in order: the initial snapshot, then the segments, using a later snapshot wherever records are
+//! missing.
 
 use super::past::{Incident, Missing};
 use super::record::Record;
 use super::source::{Damage, Entry, Fault, File, Part, is_excerpt, parts};
 
-/// Why nothing can be said.
+/// The reason why no history could be read from the files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refused {
     /// None of the files belongs to a metadata log.
     NoLog { files: usize },
-    /// Some lines of a dump: what stood between them is missing.
+    /// The input has only selected lines of a dump.
     Excerpt,
-    /// No record could be read. A dump lacks them without `--cluster-metadata-decoder`.
+    /// No record could be decoded, as in a dump made without `--cluster-metadata-decoder`.
     NoRecords,
     /// The log begins at this offset, and the snapshot before it is missing.
     NoSnapshot { from: i64 },
-    /// The first file is broken from its start.
+    /// The first file is corrupt from its start.
     Broken(Damage),
 }
 
@@ -33,13 +34,12 @@ impl std::fmt::Display for Refused {
 
 impl std::error::Error for Refused {}
 
-/// Reads a log piece by piece, so that a page can show how far it is, and stop.
+/// Reads a metadata log incrementally, so that the page can show progress and cancel.
 #[derive(Debug)]
 pub struct Reader {
     segments: std::vec::IntoIter<Part>,
     open: Option<Part>,
     snapshots: Vec<Part>,
-    /// The offset of the next record.
     next: i64,
     read: usize,
     size: usize,
@@ -48,6 +48,11 @@ pub struct Reader {
 }
 
 impl Reader {
+    /// Creates a reader for the segments, snapshots and dumps among `files`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the files contain neither a segment nor a snapshot.
     pub fn new(files: Vec<File>) -> Result<Reader, Refused> {
         let count = files.len();
         let is_excerpt = files.iter().any(is_excerpt);
@@ -60,17 +65,17 @@ impl Reader {
         Ok(Reader { segments, open: None, snapshots, next: 0, read: 0, size, entries, incident })
     }
 
-    /// How many bytes have been read, and how many there are.
+    /// Returns the number of bytes read and the total number of bytes.
     pub fn progress(&self) -> (usize, usize) {
         (self.read, self.size)
     }
 
-    /// What is known so far.
+    /// Returns the history that has been read so far.
     pub fn so_far(&self) -> &Incident {
         &self.incident
     }
 
-    /// Reads about so many bytes more. `false` once all is read.
+    /// Reads roughly `bytes` more bytes. Returns `false` when there is nothing more to read.
     pub fn advance(&mut self, bytes: usize) -> bool {
         let until = self.read.saturating_add(bytes);
         while self.read < until {
@@ -78,7 +83,7 @@ impl Reader {
                 self.open = self.segments.next();
             }
             let Some(part) = &mut self.open else {
-                // A snapshot may know more than a log that is cut off.
+                // A snapshot may extend past the end of a truncated log.
                 self.bridge(i64::MAX);
                 return false;
             };
@@ -110,7 +115,7 @@ impl Reader {
         self.incident.damage.push(Damage { after, ..damage });
     }
 
-    /// Adds a batch to what is known. `false` if records before it are missing and no snapshot contains them.
+    /// Adds the buffered batch to the history. Returns `false` if earlier records are missing and no snapshot covers them.
     fn take_in(&mut self) -> bool {
         let Some(first) = self.entries.first().map(|entry| entry.offset) else { return true };
         if first > self.next {
@@ -121,7 +126,7 @@ impl Reader {
             }
         }
         for entry in std::mem::take(&mut self.entries) {
-            // Copies of two controllers' folders overlap, and the first segment begins before its snapshot ends.
+            // Skip offsets that were already read: copies from two controllers overlap, and the first segment overlaps its snapshot.
             if entry.offset == self.next {
                 self.next += 1;
                 self.incident.add(entry);
@@ -130,7 +135,8 @@ impl Reader {
         true
     }
 
-    /// Goes on from the first snapshot that contains everything before `to`, or else from the last that knows more than the log.
+    /// Loads the first snapshot that covers all offsets before `to`. If there is none, loads the last snapshot, provided that it is ahead
+    /// of the log.
     fn bridge(&mut self, to: i64) {
         while !self.snapshots.is_empty() {
             let behind = self.snapshots.iter().position(|part| part.snapshot.is_some_and(|end| end >= to));
@@ -153,7 +159,11 @@ impl Reader {
         }
     }
 
-    /// What the log says, once all is read.
+    /// Returns the history after `advance` has returned `false`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no record could be read, or if the snapshot that the log starts from is missing.
     pub fn finish(self) -> Result<Incident, Refused> {
         let incident = &self.incident;
         if incident.offsets.is_some() {
@@ -166,12 +176,12 @@ impl Reader {
     }
 }
 
-/// The records of a snapshot, and the time of the last record that it contains.
+/// Reads a snapshot. Returns its records and the timestamp of the last log record that it covers.
 fn records(part: &mut Part) -> Result<(Vec<Record>, i64), Damage> {
     let (mut records, mut time, mut entries, mut is_whole) = (Vec::new(), 0, Vec::new(), false);
     while part.batch(&mut entries)? {
         for entry in entries.drain(..) {
-            // The last record is the footer, printed or not.
+            // A complete snapshot ends with a footer, which a dump may show only as a control record.
             is_whole = matches!(entry.record, Record::SnapshotFooter | Record::Control);
             match entry.record {
                 Record::SnapshotHeader { last_time } => time = last_time,
@@ -184,7 +194,11 @@ fn records(part: &mut Part) -> Result<(Vec<Record>, i64), Damage> {
     if is_whole { Ok((records, time)) } else { Err(part.damage(Fault::Unfinished)) }
 }
 
-/// Reads everything at once.
+/// Reads a whole metadata log in one call.
+///
+/// # Errors
+///
+/// Fails if the files contain no usable metadata log.
 pub fn read(files: Vec<File>) -> Result<Incident, Refused> {
     let mut reader = Reader::new(files)?;
     while reader.advance(usize::MAX) {}

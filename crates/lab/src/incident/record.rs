@@ -1,7 +1,7 @@
-//! The records of the metadata log that say something about brokers, topics and partitions, read by the schemas of Kafka 3.0 to 4.4.
+//! Decodes the metadata records about brokers, topics and partitions, using the schemas of Kafka 3.0 to 4.4.
 //!
-//! A newer version of a known record is read as the newest one known here, and counts as unknown if that leaves anything over. New fields have
-//! nearly always been tagged ones, which can be skipped.
+//! A newer version of a known record is decoded with the latest known schema, and counts as unknown if bytes remain. Kafka has nearly
+//! always added new fields as tagged fields, which can be skipped.
 
 use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{LeaderRecoveryState, PartitionChange, PartitionRegistration};
@@ -12,7 +12,7 @@ use std::rc::Rc;
 /// The id of a topic.
 pub type Uuid = u128;
 
-/// A record by what it says, whatever its version.
+/// A decoded metadata record, independent of its schema version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Record {
     RegisterBroker {
@@ -52,43 +52,43 @@ pub enum Record {
         name: Rc<str>,
         level: i16,
     },
-    /// ClearElrRecord, of one topic or of all.
+    /// ClearElrRecord; `None` means all topics.
     ClearElr {
         topic: Option<Rc<str>>,
     },
-    /// A new leader of the quorum, which is the active controller from now on.
+    /// The quorum elected a new leader, which becomes the active controller.
     LeaderChange {
         leader: i32,
     },
     BeginTransaction,
     EndTransaction,
     AbortTransaction,
-    /// The first record of a snapshot, with the time of the last record that it contains.
+    /// The first record of a snapshot, with the timestamp of the last log record that the snapshot covers.
     SnapshotHeader {
         last_time: i64,
     },
     SnapshotFooter,
     /// A control record that the dump doesn't print.
     Control,
-    /// An idle controller writes one every `metadata.max.idle.interval.ms` (NoOpRecord).
+    /// NoOpRecord, which an idle controller writes every `metadata.max.idle.interval.ms`.
     NoOp,
-    /// Known, but says nothing about brokers, topics or partitions.
+    /// A known record type that does not affect brokers, topics or partitions.
     Other,
-    /// Of a newer Kafka, or damaged.
+    /// A record that is damaged or comes from a newer Kafka version.
     Unknown,
 }
 
-/// A change to a broker's registration: what is `None` stays as it is.
+/// A change to a broker's registration. Fields that are `None` stay unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BrokerChange {
     pub broker: i32,
     pub fenced: Option<bool>,
-    /// It can only begin to shut down; a new registration ends that.
+    /// Whether the broker starts a controlled shutdown. `false` means no change: only a new registration clears the flag.
     pub in_controlled_shutdown: bool,
     pub directories: Option<Rc<[DirectoryId]>>,
 }
 
-/// What a ConfigRecord belongs to, as far as it matters here (ConfigResource.Type).
+/// The resource that a ConfigRecord applies to: the relevant subset of ConfigResource.Type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource {
     Topic(Rc<str>),
@@ -108,12 +108,12 @@ impl Resource {
     }
 }
 
-/// The simulation's ids are shorter. Kafka's reserved ones (unassigned, lost, migrating) stay what they are.
+/// Folds a UUID into the simulation's 64-bit directory id. Kafka's reserved ids (unassigned, lost, migrating) keep their values.
 pub(super) fn directory(uuid: Uuid) -> DirectoryId {
     DirectoryId((uuid >> 64) as u64 ^ uuid as u64)
 }
 
-/// A control record, by the type in its key (ControlRecordType).
+/// Decodes a control record. Its key holds the type (ControlRecordType).
 pub(super) fn control(key: &[u8], value: &[u8]) -> Option<Record> {
     let (mut key, mut value) = (Fields(key), Fields(value));
     key.int16()?;
@@ -131,7 +131,7 @@ pub(super) fn control(key: &[u8], value: &[u8]) -> Option<Record> {
     })
 }
 
-/// The value of a record: a frame version, the type and its version, then the fields (MetadataRecordSerde).
+/// Decodes the value of a metadata record: frame version, record type, record version, then the fields (MetadataRecordSerde).
 pub(super) fn read(value: &[u8]) -> Option<Record> {
     let fields = &mut Fields(value);
     let (frame, kind, version) = (fields.unsigned_varint()?, fields.unsigned_varint()?, fields.unsigned_varint()?);
@@ -166,7 +166,7 @@ pub(super) fn read(value: &[u8]) -> Option<Record> {
         24 => return Some(Record::EndTransaction),
         25 => return Some(Record::AbortTransaction),
         28 => Record::ClearElr { topic: Some(fields.string()?).filter(|topic| !topic.is_empty()).map(Rc::from) },
-        // Tokens, passwords, quotas, producer ids, access control, migration and controllers.
+        // Delegation tokens, SCRAM credentials, quotas, producer ids, ACLs, ZooKeeper migration and controller registrations.
         10 | 11 | 14 | 15 | 18 | 19 | 21 | 22 | 26 | 27 | 29 => return Some(Record::Other),
         _ => return None,
     };
@@ -181,7 +181,7 @@ fn whole(fields: &Fields, record: Record) -> Option<Record> {
 fn register_broker(fields: &mut Fields, version: u64) -> Option<Record> {
     let broker = fields.int32()?;
     if version >= 2 {
-        fields.boolean()?; // Whether it migrates from ZooKeeper.
+        fields.boolean()?; // Whether the broker is migrating from ZooKeeper.
     }
     let (incarnation, epoch) = (fields.uuid()?, fields.int64()?);
     fields.list(|endpoint| {
@@ -231,7 +231,7 @@ fn broker_change(fields: &mut Fields) -> Option<Record> {
     whole(fields, Record::BrokerChange(change))
 }
 
-/// BrokerRegistrationFencingChange.
+/// Decodes a BrokerRegistrationFencingChange. `None` means no change.
 pub(super) fn fencing(value: i64) -> Option<bool> {
     (value != 0).then_some(value > 0)
 }
@@ -284,12 +284,12 @@ fn partition_change(fields: &mut Fields) -> Option<Record> {
     whole(fields, Record::PartitionChange { topic, partition, change: Box::new(change) })
 }
 
-/// -2 in a change means that the leader stays (PartitionRegistration.NO_LEADER_CHANGE).
+/// Decodes the leader of a partition change. -2 means no change (PartitionRegistration.NO_LEADER_CHANGE).
 pub(super) fn leader(value: i64) -> Option<i32> {
     i32::try_from(value).ok().filter(|leader| *leader != -2)
 }
 
-/// LeaderRecoveryState; -1 means that it stays.
+/// Decodes a LeaderRecoveryState. -1 means no change.
 pub(super) fn recovery(value: i64) -> Option<LeaderRecoveryState> {
     match value {
         0 => Some(LeaderRecoveryState::Recovered),

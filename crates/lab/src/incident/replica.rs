@@ -1,22 +1,23 @@
-//! What each replica was at every moment, and how the cluster stood: all that can be drawn of a past without records.
+//! Derives replica roles and cluster health over time, for drawing a history that has metadata but no topic records.
 
 use super::past::{Incident, Subject, Topic};
 use super::record::Resource;
 use super::report::{Id, MIN_ISR, MinIsr};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 
+/// The role of a replica in its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     Leader,
     InSync,
     OutOfSync,
-    /// In the ELR: it may lead once it is back.
+    /// The replica is in the ELR, so it can be elected when its broker returns.
     Eligible,
-    /// Its broker is not active.
+    /// The replica's broker is not active.
     Away,
 }
 
-/// What this broker's replica is; `None` if it has none.
+/// Returns the role of the broker's replica, or `None` if the broker has no replica of this partition.
 pub fn role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Option<Role> {
     if !state.replicas.contains(&broker) {
         return None;
@@ -30,7 +31,7 @@ pub fn role(state: &PartitionRegistration, broker: i32, is_active: bool) -> Opti
     })
 }
 
-/// The roles of a replica, each with the time at which it began; the last ends with the log, or with the topic.
+/// Returns a replica's roles over time, each with its start time. The role is `None` while the replica does not exist.
 pub fn roles(incident: &Incident, id: Id, broker: i32) -> Vec<(i64, Option<Role>)> {
     let Some(partition) = incident.partition(id.0, id.1) else { return Vec::new() };
     let registrations = incident.brokers.get(&broker).into_iter().flat_map(|past| past.iter().map(|(moment, _)| moment));
@@ -43,7 +44,7 @@ pub fn roles(incident: &Incident, id: Id, broker: i32) -> Vec<(i64, Option<Role>
         let state = partition.after(after).filter(|_| removed.is_none_or(|removed| moment < removed));
         let now = state.and_then(|state| role(state, broker, incident.is_active(broker, after)));
         let time = incident.moments.get(moment).map_or(0, |moment| moment.time).max(incident.times.0);
-        // Changes of one batch are one: only what they come to is seen.
+        // Changes with the same timestamp belong to one batch, so keep only the final role.
         roles.pop_if(|(before, _)| *before == time);
         if roles.last().is_none_or(|(_, last)| *last != now) {
             roles.push((time, now));
@@ -52,19 +53,19 @@ pub fn roles(incident: &Incident, id: Id, broker: i32) -> Vec<(i64, Option<Role>
     roles
 }
 
-/// How many partitions were in which trouble.
+/// Counts of all partitions, of unhealthy partitions and of active brokers at one point in time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClusterHealth {
     pub partitions: usize,
     pub without_leader: usize,
     pub under_min_isr: usize,
-    /// Not every replica was in sync.
+    /// Partitions with at least one replica outside the ISR.
     pub under_replicated: usize,
     pub active_brokers: usize,
 }
 
 impl ClusterHealth {
-    /// Adds or removes a partition in this state.
+    /// Adds a partition with this state to the counts, or removes it from them.
     fn count(&mut self, state: &PartitionRegistration, is_met: bool, is_added: bool) {
         let count = |counted: &mut usize, is_so: bool| {
             *counted = if is_added { *counted + usize::from(is_so) } else { counted.saturating_sub(usize::from(is_so)) };
@@ -76,13 +77,13 @@ impl ClusterHealth {
     }
 }
 
-/// How the cluster stood after each batch, with the number of moments that had passed.
+/// Returns the cluster's health after each batch, paired with the number of moments up to that point.
 pub fn standings(incident: &Incident) -> Vec<(usize, ClusterHealth)> {
     let least: Vec<MinIsr> = incident.topics.iter().map(|topic| MinIsr::new(incident, topic.name.clone())).collect();
     let (mut standings, mut now) = (Vec::new(), ClusterHealth::default());
     for (moment, change) in incident.moments.iter().enumerate() {
         let after = moment + 1;
-        // Counts the partitions of a topic as they were after so many moments, or takes them out.
+        // Adds a topic's partitions, in their state after `moments` changes, to the counts, or removes them.
         let mut count = |topic: usize, moments: usize, is_added: bool| {
             for state in incident.topics[topic].partitions.values().filter_map(|past| past.after(moments)) {
                 now.count(state, least[topic].is_met(state, moments), is_added);

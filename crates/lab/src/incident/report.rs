@@ -1,4 +1,5 @@
-//! What hurt: elections that can have lost records, partitions without a leader or with too few replicas in sync, and absent brokers.
+//! Finds the problems in a cluster's history: elections that may have lost records, offline partitions, partitions below min ISR, and
+//! absent brokers.
 
 use super::past::{Incident, Versions, is_active};
 use super::record::Resource;
@@ -6,17 +7,17 @@ use crate::kafka::metadata::BrokerRegistration;
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::rc::Rc;
 
-/// A partition, by the index of its topic.
+/// A topic's index and a partition number.
 pub type Id = (u32, i32);
 
-/// From one moment to another, with their times.
+/// A period during which a condition held. `from` and `to` are milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span {
     pub from: i64,
     pub to: i64,
-    /// The moment that began it; `None` if it was so when the log began.
+    /// The moment that started the period; `None` if the condition already held at the start of the log.
     pub began: Option<usize>,
-    /// The moment that ended it; `None` if it was still so when the log ended.
+    /// The moment that ended the period; `None` if the condition still held at the end of the log.
     pub ended: Option<usize>,
 }
 
@@ -26,23 +27,24 @@ impl Span {
     }
 }
 
-/// Partitions in the same trouble at the same time.
+/// Partitions that had the same problem during the same period.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outage {
     pub partitions: Vec<Id>,
     pub span: Span,
 }
 
-/// How an election can have lost acknowledged records.
+/// How an election may have lost acknowledged records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Risk {
-    /// The leader was out of sync. What was acknowledged between these times may be gone; `all` says whether that includes records with
-    /// `acks=all`, which need `min.insync.replicas`.
+    /// The new leader was out of sync, so records acknowledged between `from` and `to` may be lost. `all` is true if that includes
+    /// `acks=all` records, which are accepted only while `min.insync.replicas` is met.
     Unclean { from: i64, to: i64, all: bool },
-    /// The last leader came back after its process had died. It has everything unless its host lost what was not flushed yet.
+    /// The last leader was re-elected after a crash. It has all records unless its host lost unflushed data.
     Crashed,
 }
 
+/// An election that may have lost acknowledged records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Election {
     pub partitions: Vec<Id>,
@@ -52,28 +54,30 @@ pub struct Election {
     pub risk: Risk,
 }
 
-/// How a broker went.
+/// Why a broker became inactive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Gone {
     /// The controller got no heartbeats for `broker.session.timeout.ms`.
     Silent,
-    /// The controller fenced it while it led nothing. Then a shutdown looks like a death: the controller grants it at once.
+    /// The controller fenced the broker while it led no partition. This may be a crash or a shutdown, because the controller grants such a
+    /// shutdown immediately.
     Fenced,
-    /// It asked for a controlled shutdown.
+    /// The broker requested a controlled shutdown.
     Stopped,
-    /// Its process was restarted before its session ran out.
+    /// The broker restarted before its session expired.
     Restarted,
     Unregistered,
-    /// It was away when the log began.
+    /// The broker was already inactive at the start of the log.
     Before,
 }
 
+/// A period during which a broker was not active.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absence {
     pub broker: i32,
     pub span: Span,
     pub gone: Gone,
-    /// Whether the same process came back, so it had been paused or cut off. `None` if it did not come back.
+    /// Whether the same process returned, which means that it was paused or disconnected. `None` if the broker did not return.
     pub same_process: Option<bool>,
 }
 
@@ -84,26 +88,27 @@ pub struct Handover {
     pub to: i32,
     pub moment: usize,
     pub time: i64,
-    /// Since when no controller wrote anything, if one would have.
+    /// When the previous controller wrote its last record, if the gap is longer than an idle controller would leave.
     pub silent_since: Option<i64>,
 }
 
+/// All problems found in a cluster's history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub elections: Vec<Election>,
     pub offline: Vec<Outage>,
-    /// With a leader, but fewer replicas in sync than `min.insync.replicas`.
+    /// Partitions that had a leader but fewer in-sync replicas than `min.insync.replicas`.
     pub short: Vec<Outage>,
-    /// A single replica in sync, which was enough because `min.insync.replicas` is 1.
+    /// Replicated partitions with a single in-sync replica, which was enough because `min.insync.replicas` was 1.
     pub alone: Vec<Outage>,
-    /// For some of these, the log doesn't say that it is.
+    /// Whether some of `single_in_sync` may have been below min ISR, because the log does not record their `min.insync.replicas`.
     pub may_be_short: bool,
     pub absences: Vec<Absence>,
-    /// Racks whose brokers were all away at once, while others were there.
+    /// Racks whose brokers were all down at once while some other broker was up.
     pub racks: Vec<(Rc<str>, Vec<i32>)>,
-    /// Topics that needed every replica: with any broker away, they took no records with `acks=all`.
+    /// Topics whose `min.insync.replicas` required every replica, so that losing one blocked `acks=all` writes.
     pub brittle: Vec<Rc<str>>,
-    /// No broker was active at all.
+    /// Periods during which no broker was active.
     pub dark: Vec<Span>,
     pub handovers: Vec<Handover>,
     /// `min.insync.replicas` is not in the log for some topic, so Kafka's default is assumed.
@@ -130,7 +135,7 @@ impl MinIsr<'_> {
         value(self.topic).or_else(|| value(self.default))
     }
 
-    /// Topics with fewer replicas need only those (Partition.effectiveMinIsr).
+    /// Whether the ISR satisfies `min.insync.replicas`, which is capped at the number of replicas (Partition.effectiveMinIsr).
     pub fn is_met(&self, state: &PartitionRegistration, moments: usize) -> bool {
         state.isr.len() >= self.after(moments).unwrap_or(1).min(state.replicas.len())
     }
@@ -140,7 +145,7 @@ impl Report {
     pub fn new(incident: &Incident) -> Report {
         let mut report = Report::default();
         let (mut offline, mut short, mut alone) = (Vec::new(), Vec::new(), Vec::new());
-        // Configurations change rarely, so every such moment is looked at for every partition of the topic.
+        // Configurations change rarely, so it is cheap to recheck every partition of the topic at each such change.
         for (index, topic) in (0..).zip(&incident.topics) {
             let min_isr = MinIsr::new(incident, topic.name.clone());
             report.assumes_min_isr |= min_isr.after(topic.removed.unwrap_or(incident.moments.len())).is_none();
@@ -191,7 +196,7 @@ impl Report {
         report
     }
 
-    /// The partition that was hurt most, and when; `None` if all were well.
+    /// Returns the worst affected partition and the time of its problem, or `None` if no partition had one.
     pub fn worst(&self) -> Option<(Id, i64)> {
         let lost = self.elections.iter().filter(|election| election.risk != Risk::Crashed);
         let lost = lost.map(|election| (election.partitions[0], election.time));
@@ -199,10 +204,11 @@ impl Report {
         lost.chain(outages.map(|outage| (outage.partitions[0], outage.span.from))).next()
     }
 
-    /// The absences that led to an instant, in their order: back to when every broker was there. Without an instant, those of the first outage.
+    /// Returns the broker absences that led up to `until`, in order, going back to the last time that all brokers were up. With `None`,
+    /// `until` is the start of the first absence.
     pub fn failures(&self, until: Option<i64>) -> Vec<&Absence> {
         let mut failures: Vec<&Absence> = self.absences.iter().filter(|absence| absence.span.began.is_some()).collect();
-        // Several can go in one millisecond. Who went last matters, and the log knows.
+        // Sort by log position, not by time: several brokers can fail in one millisecond, and their order matters.
         failures.sort_by_cached_key(|absence| absence.span.began);
         let Some(until) = until.or(failures.first().map(|absence| absence.span.from)) else { return failures };
         failures.retain(|absence| absence.span.from <= until);
@@ -215,7 +221,7 @@ impl Report {
     }
 }
 
-/// When something was so, from what was so after each moment. Changes at the same time are one.
+/// Returns the periods during which a condition held, given its value after each moment. Periods of zero length are dropped.
 fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: Option<usize>) -> Vec<Span> {
     let time = |moment: usize| incident.moments.get(moment).map_or(incident.times.1, |moment| moment.time);
     let (mut spans, mut open): (Vec<Span>, Option<usize>) = (Vec::new(), None);
@@ -234,7 +240,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
     for (moment, is_so) in states {
         match open {
             None if is_so => open = Some(moment),
-            // What a snapshot says first can be overruled by its next record.
+            // A state from the initial snapshot can be overridden by the snapshot's next record, so only later moments end a period.
             Some(from) if !is_so && moment >= incident.given => {
                 close(from, Some(moment));
                 open = None;
@@ -249,7 +255,7 @@ fn spans(incident: &Incident, states: impl Iterator<Item = (usize, bool)>, end: 
     spans
 }
 
-/// Partitions with the same times, to a tenth of a second, share a line; the longest comes first.
+/// Groups partitions whose periods start together and end in the same tenth of a second. The longest outage comes first.
 fn grouped(mut found: Vec<(Span, Id)>) -> Vec<Outage> {
     let times = |span: &Span| (span.from, span.to / 100);
     found.sort_by_cached_key(|(span, id)| (times(span), *id));
@@ -290,7 +296,7 @@ fn risk(
         return None;
     }
     if before.isr.contains(&leader) {
-        // Without eligible leader replicas, the last member stays in the ISR whatever happened to it.
+        // Without eligible leader replicas, the last ISR member stays in the ISR even if it crashes.
         return (before.leader == NO_LEADER && has_crashed(incident, leader, past, moment)).then_some(Risk::Crashed);
     }
     if before.isr.is_empty() && before.last_known_elr == [leader] {
@@ -298,7 +304,7 @@ fn risk(
     }
     let earlier = || past.iter().rev().skip_while(|(other, _)| *other >= moment);
     let time = |moment: usize| incident.moments.get(moment).map_or(0, |moment| moment.time);
-    // Since it left the ISR; or since the log began, if it was out of sync already.
+    // The states since the new leader left the ISR, or since the start of the log if it was already out of sync.
     let without: Vec<(usize, &Rc<PartitionRegistration>)> = earlier().take_while(|(_, state)| !has_all(state)).collect();
     let from = without.last().map_or(incident.times.0, |(left, _)| time(*left).max(incident.times.0));
     let led = without.iter().position(|(_, state)| state.leader != NO_LEADER);
@@ -311,7 +317,7 @@ fn risk(
     Some(Risk::Unclean { from, to, all })
 }
 
-/// Whether this broker registered a new process since the partition went offline, without having shut down in order.
+/// Whether the broker has restarted without a controlled shutdown since the partition went offline.
 fn has_crashed(incident: &Incident, broker: i32, past: &Versions<Rc<PartitionRegistration>>, moment: usize) -> bool {
     let offline = past.iter().rev().skip_while(|(other, _)| *other >= moment).take_while(|(_, state)| state.leader == NO_LEADER).last();
     let Some((offline, _)) = offline else { return false };
@@ -319,7 +325,7 @@ fn has_crashed(incident: &Incident, broker: i32, past: &Versions<Rc<PartitionReg
     then.zip(now).is_some_and(|(then, now)| then.incarnation != now.incarnation && !then.in_controlled_shutdown)
 }
 
-/// The same risk at the same time is one line, and the worst comes first.
+/// Merges elections with the same time, leader and risk. The worst risk comes first.
 fn together(mut found: Vec<Election>) -> Vec<Election> {
     let rank = |election: &Election| match election.risk {
         Risk::Unclean { from, to, all } => (0, !all, from, to),
@@ -339,7 +345,7 @@ fn together(mut found: Vec<Election>) -> Vec<Election> {
 }
 
 fn absences(incident: &Incident, broker: i32, past: &Versions<Option<BrokerRegistration>>, found: &mut Vec<Absence>) {
-    // A broker that starts for the first time was not missed before.
+    // A new broker does not count as absent before it first becomes active.
     let known = past.iter().skip_while(|(moment, state)| *moment >= incident.given && !is_active(state));
     let states: Vec<(usize, &Option<BrokerRegistration>)> = known.collect();
     for span in spans(incident, states.iter().map(|(moment, state)| (*moment, !is_active(state))), None) {
@@ -362,7 +368,8 @@ fn absences(incident: &Incident, broker: i32, past: &Versions<Option<BrokerRegis
     }
 }
 
-/// How a broker went that the controller fenced at this moment: only one that leads nothing can shut down without asking for it first.
+/// Classifies a fencing at `moment`. It may have been a shutdown only if the broker led no partition, because a leader enters controlled
+/// shutdown first.
 pub(super) fn fenced(incident: &Incident, broker: i32, moment: usize, same_process: Option<bool>) -> Gone {
     let before = incident.batch(moment).start;
     let topics = incident.topics.iter().filter(|topic| topic.exists_after(before));
@@ -371,7 +378,7 @@ pub(super) fn fenced(incident: &Incident, broker: i32, moment: usize, same_proce
     if may_have_stopped { Gone::Fenced } else { Gone::Silent }
 }
 
-/// Racks of several brokers that were away together. What a whole rack has in common is worth a look.
+/// Finds racks with several brokers that were all down at once, which suggests a common cause.
 fn racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<i32>)> {
     let mut racks: std::collections::BTreeMap<Rc<str>, Vec<i32>> = Default::default();
     let now = |past: &Versions<Option<BrokerRegistration>>| past.after(incident.moments.len())?.as_ref()?.rack.clone();
@@ -389,7 +396,7 @@ fn racks(incident: &Incident, absences: &[Absence]) -> Vec<(Rc<str>, Vec<i32>)> 
     racks.into_iter().filter(|(_, ids)| ids.len() > 1 && is_outage(ids)).collect()
 }
 
-/// When no broker was active although some had been.
+/// Returns the periods in which no broker was active, ignoring the time before the first broker became active.
 fn dark(incident: &Incident) -> Vec<Span> {
     let mut changes: Vec<(usize, i32, bool)> =
         incident.brokers.iter().flat_map(|(id, past)| past.iter().map(|(moment, state)| (moment, *id, is_active(state)))).collect();

@@ -1,5 +1,5 @@
-//! Goes on from an instant in a simulation, or begins again before the first failure: a cluster with the same brokers, partitions, leaders, ISRs
-//! and configurations, but empty logs.
+//! Builds a simulation of a real cluster, at a chosen instant or just before an outage. The simulated cluster has the same brokers,
+//! partitions, leaders, ISRs and configurations, but empty logs.
 
 use super::past::{Incident, Topic, Versions};
 use super::record::Resource;
@@ -14,22 +14,23 @@ use std::rc::Rc;
 /// More partitions would make the simulation slow.
 pub const MOST_PARTITIONS: usize = 100;
 
-/// What made the cluster is over and told before anybody looks at it.
+/// Scenario lines that let the setup and its captions finish before the user sees the cluster.
 const SETTLE: &str = "wait 5s\nwait 1s\n";
 
 /// A scenario that builds the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Simulation {
     pub scenario: String,
-    /// How many topics are too large for it.
+    /// The number of topics that were omitted because they did not fit.
     pub left_out: usize,
-    /// The instant that it begins at, in milliseconds since 1970.
+    /// The real time at which the simulation starts, in milliseconds since the Unix epoch.
     pub time: i64,
-    /// The brokers that failed after that, in their order, if the outage begins again. They have the ids of the scenario.
+    /// When replaying an outage, the brokers that failed after `time`, in order, with the ids that the scenario uses.
     pub failing: Vec<i32>,
 }
 
-/// The cluster after so many moments. There is always room for this topic, unless it is too large; `None` if no broker is known.
+/// Builds a simulation of the cluster after the first `moments` changes. The topic `first` has priority if not all topics fit. Returns
+/// `None` if no broker is known.
 pub fn simulation(incident: &Incident, moments: usize, first: Option<u32>) -> Option<Simulation> {
     let (mut paste, left_out) = cluster(incident, moments, first);
     paste.number_anew();
@@ -37,7 +38,8 @@ pub fn simulation(incident: &Incident, moments: usize, first: Option<u32>) -> Op
     Some(Simulation { scenario: paste.scenario()? + SETTLE, left_out, time, failing: Vec::new() })
 }
 
-/// The cluster before the outage that hurt most, with a producer for the partition that it hurt. `None` if no broker failed, or there was no topic.
+/// Builds a simulation of the cluster just before its worst outage, with a producer for the affected partition. Returns `None` if no broker
+/// failed or there was no topic.
 pub fn outage(incident: &Incident, report: &Report) -> Option<Simulation> {
     let worst = report.worst();
     let failures = report.failures(worst.map(|(_, time)| time));
@@ -59,7 +61,7 @@ pub fn outage(incident: &Incident, report: &Report) -> Option<Simulation> {
     Some(Simulation { scenario: paste.scenario()? + &producer + SETTLE, left_out, time: began.from, failing })
 }
 
-/// The cluster after so many moments with its own ids, and how many topics are left out. The topics keep their order.
+/// Returns the cluster after the first `moments` changes, with its original ids and topic order, and the number of omitted topics.
 fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, usize) {
     let brokers = incident.brokers.iter().filter_map(|(id, past)| Some((*id, past.after(moments)?.as_ref()?)));
     let mut paste = Paste { configs: configs(incident, Scope::Broker, &Resource::Broker(None), moments), ..Paste::default() };
@@ -83,7 +85,7 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
     }
     chosen.sort_by_cached_key(|(index, _)| *index);
     paste.topics = chosen.into_iter().map(|(_, topic)| topic).collect();
-    // A broker that was taken out of the cluster can still stand among the replicas.
+    // An unregistered broker can still be listed as a replica.
     for id in paste.states().flat_map(|state| state.replicas.clone()).collect::<BTreeSet<i32>>() {
         if !paste.brokers.iter().any(|broker| broker.id == id) {
             paste.brokers.push(paste::Broker { id, rack: None });
@@ -95,7 +97,7 @@ fn cluster(incident: &Incident, moments: usize, first: Option<u32>) -> (Paste, u
 
 fn partitions(topic: &Topic, moments: usize) -> Vec<paste::Partition> {
     let known = (0..).zip(topic.partitions.values().map_while(|past| past.after(moments)));
-    // Epochs and directories belong to the logs, and these are empty.
+    // Reset epochs and directories, because the simulated logs start empty.
     let state = |state: &PartitionRegistration| PartitionRegistration {
         directories: Vec::new(),
         leader_epoch: 0,
@@ -105,7 +107,7 @@ fn partitions(topic: &Topic, moments: usize) -> Vec<paste::Partition> {
     known.map(|(number, now)| paste::Partition { number, line: 0, state: Some(state(now)) }).collect()
 }
 
-/// What is set on a resource and has an effect here. Others can hold addresses and passwords.
+/// Returns the resource's configurations that the simulation supports. Others are omitted because they can contain addresses and passwords.
 fn configs(incident: &Incident, scope: Scope, resource: &Resource, moments: usize) -> Configs {
     let of_resource = incident.configs.iter().filter(|config| config.resource == *resource);
     let is_simulated =

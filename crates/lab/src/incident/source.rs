@@ -1,66 +1,66 @@
-//! The files of a metadata log, or the parts of a dump: which ones matter, in which order, and their records batch by batch.
+//! Selects and orders the files of a metadata log, or the sections of a dump, and reads their records batch by batch.
 
 use super::record::Record;
 use super::{dump, wire};
 use std::rc::Rc;
 
-/// A record with its place in the log.
+/// A metadata record with its offset, timestamp and batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub offset: i64,
-    /// The CreateTime, in milliseconds.
+    /// The record's CreateTime, in milliseconds since the Unix epoch.
     pub time: i64,
-    /// The offset at which its batch begins. The controller decides on a batch as a whole.
+    /// The base offset of the record's batch. The controller commits a batch atomically.
     pub batch: i64,
     pub record: Record,
 }
 
-/// Why a file can't be read any further.
+/// The reason why a file cannot be read any further.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// It ends within a batch.
+    /// The file ends in the middle of a batch.
     CutOff,
-    /// A batch and its checksum differ.
+    /// A batch does not match its checksum.
     Checksum,
-    /// No batch of a metadata log begins here.
+    /// The data at this position is not a valid metadata batch.
     NoBatch,
     Compressed,
-    /// A snapshot without its last record.
+    /// A snapshot has no footer record.
     Unfinished,
 }
 
-/// Where a file broke.
+/// Where and how a file is damaged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damage {
     pub file: Rc<str>,
     pub byte: usize,
     pub fault: Fault,
-    /// The last record before it that could be read.
+    /// The offset of the last record that could be read before the damage.
     pub after: Option<i64>,
 }
 
-/// A file as it was given, with its path as far as it is known.
+/// A file supplied by the user, with as much of its path as is known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
     pub path: String,
     pub data: Vec<u8>,
 }
 
-/// Whether a text is what `kafka-dump-log.sh` prints.
+/// Whether the text is output of `kafka-dump-log.sh`.
 pub fn is_dump(text: &str) -> bool {
     text.lines().take(20).any(|line| line.starts_with("baseOffset: ") || dump::has_records(line))
 }
 
-/// Whether a file has records of a dump, but not their batches.
+/// Whether a file has the record lines of a dump but no batch headers.
 pub(super) fn is_excerpt(file: &File) -> bool {
     std::str::from_utf8(&file.data).is_ok_and(|text| !text.contains("baseOffset: ") && dump::has_records(text))
 }
 
-/// The folder of a metadata log.
+/// The name of the directory that holds the metadata log.
 pub const FOLDER: &str = "__cluster_metadata-0";
 
-/// Which of these paths belong to a metadata log. If one lies in its folder, others don't count: brokers keep their other logs beside it.
-/// A single file is read whatever its name.
+/// Returns, for each path, whether it belongs to a metadata log. If any path is inside the metadata log's directory, paths outside it are
+/// ignored, because brokers keep their other logs next to it. A single file is accepted whatever its name.
 pub fn of_metadata_log(paths: &[String]) -> Vec<bool> {
     let in_folder = |path: &String| path.split(['/', '\\']).rev().nth(1) == Some(FOLDER);
     let any = paths.iter().any(in_folder);
@@ -72,25 +72,25 @@ fn file_name(path: &str) -> &str {
     path.rsplit(['/', '\\']).next().unwrap_or_default()
 }
 
-/// The end offset in the name of a snapshot: `00000000000000000195-0000000001.checkpoint` (Snapshots.parse).
+/// Parses the end offset from a snapshot's file name, such as `00000000000000000195-0000000001.checkpoint` (Snapshots.parse).
 fn snapshot_end(path: &str) -> Option<i64> {
     let (offset, epoch) = file_name(path).strip_suffix(".checkpoint")?.split_once('-')?;
     epoch.parse::<i64>().ok()?;
     offset.parse().ok().filter(|end| *end >= 0)
 }
 
-/// Bytes of a file, or text of a dump, which can hold several files.
+/// The bytes of a binary file, or the section of a dump that describes one file.
 #[derive(Clone, Debug)]
 enum Data {
     Wire(Vec<u8>),
     Dump(Rc<str>, std::ops::Range<usize>),
 }
 
-/// A segment or a snapshot, and how far it has been read.
+/// A segment or a snapshot, with the current read position.
 #[derive(Clone, Debug)]
 pub(super) struct Part {
     pub(super) name: Rc<str>,
-    /// The offset behind its last record, if it is a snapshot.
+    /// The exclusive end offset if this is a snapshot; `None` for a segment.
     pub(super) snapshot: Option<i64>,
     /// The offset of its first batch.
     pub(super) base_offset: i64,
@@ -106,7 +106,7 @@ impl Part {
         }
     }
 
-    /// Reads the next batch into `entries`; `false` at the end.
+    /// Reads the next batch into `entries`. Returns `false` at the end of the file.
     pub(super) fn batch(&mut self, entries: &mut Vec<Entry>) -> Result<bool, Damage> {
         entries.clear();
         let size = match &self.data {
@@ -126,7 +126,7 @@ impl Part {
         Damage { file: self.name.clone(), byte: self.at, fault, after: None }
     }
 
-    /// Nothing, if the data holds no batch at all.
+    /// Returns `None` if the data contains no batch.
     fn new(name: &str, snapshot: Option<i64>, data: Data) -> Option<Part> {
         let base_offset = match &data {
             Data::Wire(data) => i64::from_be_bytes(data.get(..8)?.try_into().ok()?),
@@ -139,7 +139,7 @@ impl Part {
     }
 }
 
-/// The parts of some files, snapshots and segments, each in the order of their offsets.
+/// Splits the input files into snapshots and segments, sorted by offset.
 pub(super) fn parts(files: Vec<File>) -> Vec<Part> {
     let paths: Vec<String> = files.iter().map(|file| file.path.clone()).collect();
     let mut parts = Vec::new();
@@ -157,7 +157,8 @@ pub(super) fn parts(files: Vec<File>) -> Vec<Part> {
     parts
 }
 
-/// The text of a dump. Offsets begin with zeros and lengths hold some, so a log never looks like text.
+/// Returns the data as text if it can be a dump, or else returns the bytes. A binary log never passes as text, because its offsets and
+/// lengths contain zero bytes.
 fn text(data: Vec<u8>) -> Result<String, Vec<u8>> {
     if data.iter().take(64).any(|byte| *byte == 0) {
         return Err(data);

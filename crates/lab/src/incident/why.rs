@@ -1,46 +1,46 @@
-//! What led to a partition's state: the changes since it was last whole, each with the causes that the log allows.
+//! Explains a partition's state: lists the changes since it was last fully in sync, each with the cause that can be inferred from the log.
 
 use super::past::{Incident, Subject, is_active};
 use super::record::Resource;
 use super::report::{Gone, Id, fenced};
 use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 
-/// Why a partition changed. Where the log allows two causes, the cause names both.
+/// Why a partition changed. Where the log cannot distinguish two causes, one variant covers both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
     Created,
-    /// A broker was fenced. Then how it went, and whether the same process came back, as in [`super::report::Absence`].
+    /// A broker was fenced. Holds the broker's id, the reason, and whether the same process returned, as in [`super::report::Absence`].
     Fenced(i32, Gone, Option<bool>),
-    /// A broker shut down in order.
+    /// A broker did a controlled shutdown.
     Stopped(i32),
-    /// A new process of this broker registered, after the old one had died.
+    /// A broker registered again after a crash.
     Registered(i32),
     Unregistered(i32),
     /// A log directory of this broker failed.
     Directory(i32),
-    /// A broker was let in again, and could lead.
+    /// A broker was unfenced and could be elected again.
     Back(i32),
-    /// Elected out of sync: somebody ordered it, or `unclean.leader.election.enable` is on.
+    /// An unclean election, either requested by an administrator or allowed by `unclean.leader.election.enable`.
     Unclean,
-    /// Elected out of sync, and a partition in the same position was left alone: so somebody ordered it.
+    /// An unclean election that an administrator must have requested, because another partition in the same situation stayed offline.
     Ordered,
-    /// The preferred replica leads again: the controller balanced the leaders, or somebody ordered it.
+    /// The preferred replica was elected, by automatic leader balancing or at an administrator's request.
     Preferred,
-    /// Somebody ordered a reassignment.
+    /// A reassignment started.
     Reassigning,
     Reassigned,
-    /// Somebody cancelled a reassignment.
+    /// A reassignment was cancelled.
     Cancelled,
-    /// The leader took followers out of the ISR: they were behind for `replica.lag.time.max.ms`.
+    /// The leader removed followers from the ISR because they lagged for `replica.lag.time.max.ms`.
     FellBehind,
-    /// The leader took followers into the ISR.
+    /// The leader added followers to the ISR.
     CaughtUp,
-    /// A configuration was changed, which empties the eligible leader replicas.
+    /// A configuration change cleared the eligible leader replicas.
     Configured,
     Other,
 }
 
-/// A change on the way to a partition's state.
+/// One change of a partition, with its cause and the states before and after it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     pub moment: usize,
@@ -50,13 +50,13 @@ pub struct Step {
     pub after: PartitionRegistration,
 }
 
-/// Why a partition is as it is after so many moments: every change since all its replicas were in sync.
+/// Explains a partition's state after the first `moments` changes by listing every change since all of its replicas were last in sync.
 pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
     let Some(past) = incident.partition(id.0, id.1) else { return Vec::new() };
     let is_whole = |state: &PartitionRegistration| state.leader != NO_LEADER && state.isr.len() == state.replicas.len();
     let mut changes: Vec<usize> = Vec::new();
     for (moment, state) in past.iter().rev().skip_while(|(moment, _)| *moment >= moments) {
-        // The newest change counts even if it made the partition whole again.
+        // Always include the latest change, even if it brought all replicas back in sync.
         if is_whole(state) && !changes.is_empty() {
             break;
         }
@@ -64,7 +64,7 @@ pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
     }
     let mut steps: Vec<Step> = changes.into_iter().rev().filter_map(|moment| step(incident, id, moment)).collect();
     let Some(first) = steps.first().map(|step| step.moment) else { return steps };
-    // A replica that came back and could not lead belongs to the story, though the partition did not change.
+    // Also list replicas that came back without being elected, although the partition itself did not change.
     for broker in steps[steps.len() - 1].after.replicas.clone() {
         let Some(registrations) = incident.brokers.get(&broker) else { continue };
         for (moment, state) in registrations.iter().filter(|(moment, _)| (first..moments).contains(moment)) {
@@ -89,7 +89,7 @@ pub fn why(incident: &Incident, id: Id, moments: usize) -> Vec<Step> {
     steps
 }
 
-/// A change of a partition, with its cause.
+/// Returns the partition's change at `moment`, with its cause.
 pub fn step(incident: &Incident, id: Id, moment: usize) -> Option<Step> {
     let past = incident.partition(id.0, id.1)?;
     let (before, after) = (past.after(moment), past.after(moment + 1)?);
@@ -103,7 +103,7 @@ fn cause(incident: &Incident, id: Id, moment: usize, before: &PartitionRegistrat
     let left = |broker: &i32| {
         (before.isr.contains(broker) && !after.isr.contains(broker)) || (before.elr.contains(broker) && !after.elr.contains(broker))
     };
-    // Changes that a broker's own change brings about stand in the same batch.
+    // A partition change that results from a broker change is in the same batch.
     for other in &incident.moments[incident.batch(moment)] {
         let Subject::Broker(broker) = other.subject else { continue };
         if let Some(cause) = broker_change(incident, broker, moment)
@@ -145,7 +145,7 @@ fn cause(incident: &Incident, id: Id, moment: usize, before: &PartitionRegistrat
     }
 }
 
-/// What happened to a broker in the batch of this moment.
+/// Returns how the broker's registration changed in the batch that contains `moment`.
 fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Cause> {
     let (past, batch) = (incident.brokers.get(&broker)?, incident.batch(moment));
     let (before, after) = (past.after(batch.start)?, past.after(batch.end)?);
@@ -174,8 +174,8 @@ fn broker_change(incident: &Incident, broker: i32, moment: usize) -> Option<Caus
     }
 }
 
-/// Whether another partition stayed without a leader although an active replica could have led it out of sync, and no topic has a setting of
-/// its own. Then no setting made the controller elect this leader.
+/// Whether another partition stayed offline although an active replica was available for an unclean election, while neither topic overrides
+/// `unclean.leader.election.enable`. If so, that setting cannot have caused this election.
 fn has_equal_without_leader(incident: &Incident, id: Id, moment: usize) -> bool {
     const UNCLEAN: &str = "unclean.leader.election.enable";
     let moments = incident.batch(moment).end;

@@ -4,17 +4,17 @@ use super::record::{self, Record};
 use super::source::{Entry, Fault};
 use crate::kafka::record::format::{COMPRESSION, CONTROL, Damage, HEADER, Header};
 
-/// Reads the batch at the start of `data` into `entries`, and returns its size; `None` at the end.
+/// Decodes the batch at the start of `data` into `entries`. Returns its size in bytes, or `None` if no batch is left.
 pub(super) fn batch(data: &[u8], entries: &mut Vec<Entry>) -> Result<Option<usize>, Fault> {
     let header = match Header::read(data) {
         Ok(header) => header,
-        // A segment that was allocated in advance, or whose host lost power, ends in zeros.
+        // A segment ends in zeros if it was preallocated or its host lost power.
         Err(_) if data.iter().all(|byte| *byte == 0) => return Ok(None),
         Err(Damage::CutOff) => return Err(Fault::CutOff),
         Err(Damage::NoBatch) => return Err(Fault::NoBatch),
         Err(Damage::Checksum) => return Err(Fault::Checksum),
     };
-    // The metadata log never is.
+    // The metadata log is never compressed.
     if header.attributes & COMPRESSION != 0 {
         return Err(Fault::Compressed);
     }

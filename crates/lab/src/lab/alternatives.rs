@@ -1,4 +1,4 @@
-//! What could have been different in a run: settings, what somebody did, Kafka's version, and chance. Each is tried, a little at a time.
+//! Lists alternatives to a run (other settings, user actions, Kafka versions and seeds) and simulates them incrementally.
 
 use super::change::Change;
 use super::comparison::{Comparison, Heard, Outcome};
@@ -9,12 +9,12 @@ use crate::world::command::{Command, NodeName};
 use crate::world::grammar::{PROFILES, TRUNCATIONS};
 use std::rc::Rc;
 
-/// So many of a person's last acts are left out in turn.
+/// How many of the user's most recent actions are each omitted in an alternative.
 const MOST_ACTS: usize = 8;
 /// How many other seeds are tried.
 const SEEDS: u64 = 8;
 
-/// What a change is about.
+/// The category of a [`Change`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sort {
     Setting,
@@ -23,21 +23,23 @@ pub enum Sort {
     Chance,
 }
 
+/// One change to the run, and its result.
 #[derive(Clone, Debug)]
 pub struct Row {
     pub sort: Sort,
     pub change: Change,
-    /// What it would have made of the run, or why nobody knows; `None` until it has been tried.
+    /// The comparison with the original run, or the reason why the twin stopped. `None` until the change has been simulated.
     pub result: Option<Result<Rc<Comparison>, Stopped>>,
 }
 
+/// The alternatives to one run, which [`Alternatives::advance`] simulates one after another.
 #[derive(Clone, Debug)]
 pub struct Alternatives {
     pub rows: Vec<Row>,
-    /// The run up to where its playhead was.
+    /// The original run, truncated at its playhead.
     run: Lab,
     heard: Heard,
-    /// The first row without a result.
+    /// The simulation in progress, which belongs to the first row without a result.
     trying: Option<(Twin, Heard)>,
 }
 
@@ -49,17 +51,17 @@ impl Alternatives {
         Alternatives { rows, run, heard: Heard::default(), trying: None }
     }
 
-    /// How the run itself went, once that is known.
+    /// The metrics of the original run. They are zero until [`Alternatives::advance`] has processed all of its facts.
     pub fn outcome(&self) -> &Outcome {
         self.heard.outcome()
     }
 
-    /// The run that they are about.
+    /// The original run.
     pub fn run(&self) -> &Lab {
         &self.run
     }
 
-    /// Goes on for at most so many steps; false if everything has been tried.
+    /// Simulates at most `steps` further steps. Returns false once every alternative has a result.
     pub fn advance(&mut self, steps: usize) -> bool {
         if self.heard.listen(&self.run, steps) {
             return true;
@@ -67,7 +69,7 @@ impl Alternatives {
         let Some(row) = self.rows.iter_mut().find(|row| row.result.is_none()) else { return false };
         let begin = || Some((Twin::new(&self.run, row.change.clone())?, Heard::default()));
         let Some((twin, heard)) = self.trying.take().or_else(begin) else {
-            // The run has nothing that it could change.
+            // The change applies to no command of the run.
             row.result = Some(Ok(Rc::new(Comparison::new([&self.heard; 2], &Default::default()))));
             return true;
         };
@@ -82,7 +84,7 @@ impl Alternatives {
     }
 }
 
-/// The changes that are worth a try.
+/// The changes worth simulating for this run.
 fn changes(run: &Lab) -> Vec<(Sort, Change)> {
     let commands = run.commands();
     let cluster = run.world().created.clone().unwrap_or_default();
@@ -99,7 +101,7 @@ fn changes(run: &Lab) -> Vec<(Sort, Change)> {
     all.filter(|(_, change)| change.first(commands).is_some()).collect()
 }
 
-/// Other values of the settings that decide what is lost, refused or read.
+/// Alternative values for the settings that decide which records are lost, rejected or read.
 fn settings(commands: &[Recorded]) -> Vec<String> {
     let value = |name: &str| commands.iter().rev().find_map(|recorded| recorded.command.setting(name));
     let has = |is_it: fn(&Command) -> bool| commands.iter().any(|recorded| is_it(&recorded.command));
@@ -108,7 +110,7 @@ fn settings(commands: &[Recorded]) -> Vec<String> {
         let own = value(name).unwrap_or_else(|| default.to_owned());
         settings.extend(values.iter().filter(|value| **value != own).map(|value| format!("{name}={value}")));
     };
-    // Both mean the same.
+    // `acks=all` and `acks=-1` are equivalent.
     let acks = if value("acks").is_some_and(|acks| acks != "all" && acks != "-1") { ["all"] } else { ["1"] };
     offer("acks", "", &acks);
     offer("enable.idempotence", "true", &["true", "false"]);
@@ -128,7 +130,7 @@ fn settings(commands: &[Recorded]) -> Vec<String> {
     settings
 }
 
-/// How many replicas each partition of a new topic has.
+/// The replication factor if the command creates a topic.
 pub fn replicas(command: &Command) -> Option<usize> {
     let Command::Topic { placement, .. } = command else { return None };
     Some(match placement {
@@ -138,11 +140,11 @@ pub fn replicas(command: &Command) -> Option<usize> {
     })
 }
 
-/// The run without one of the user's last commands, or with a milder or harder one in its place.
+/// Changes that omit one of the user's most recent commands, or swap `kill` and `stop`.
 fn acts(run: &Lab) -> Vec<Change> {
     use Command::{Broker, Close, Cluster, Config, Consumer, Kill, Produce, Producer, Rate, Send, Share, Stop, Topic, World};
     let commands = run.commands();
-    // A scenario without instants is all set-up. Its faults are still worth leaving out.
+    // A scenario without timestamps consists only of setup, but omitting its faults is still useful.
     let first = if run.opening() < commands.len() { run.opening() } else { 0 };
     let at = |index: Option<usize>| Some(&*commands.get(index?)?.command);
     let is_client = |command: Option<&Command>| matches!(command, Some(Producer { .. } | Consumer { .. } | Share { .. }));

@@ -1,29 +1,30 @@
-//! One thing that could have been different in a run, as a line: `acks=all`, `p1 acks=0`, `without stop 1`, `kill 1 instead of stop 1`.
+//! A single change to a run, written as a line: `acks=all`, `p1 acks=0`, `without stop 1`, `kill 1 instead of stop 1`.
 
-use crate::world::error::{LineError};
 use super::Recorded;
 use super::group_protocol::GroupProtocol;
 use crate::world::apply::Refusal;
 use crate::world::command::Command;
+use crate::world::error::LineError;
 use crate::world::grammar::{Expected, ParseError};
 use std::fmt;
 use std::rc::Rc;
 
-/// What can follow `twin` in the console, and a file in `kafka-playground compare`.
+/// Example arguments for `twin` in the console and for `kafka-playground compare FILE`.
 pub const EXAMPLES: &[&str] = &["acks=all", "p1 acks=0", "profile=3.9-zk", "without kill 1", "stop 1 instead of kill 1"];
 
 const WITHOUT: &str = "without ";
 const INSTEAD_OF: &str = " instead of ";
 
+/// The one difference between a run and its twin.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// A setting has another value, such as `acks=all`; with `of`, only that of this client or topic.
+    /// Overrides a setting, such as `acks=all`. If `of` is set, only for that client or topic.
     Setting { of: Option<Rc<str>>, setting: Rc<str> },
-    /// The members of a group have another protocol.
+    /// Makes the members of a group use another protocol.
     Protocol { group: Rc<str>, protocol: GroupProtocol },
-    /// The latest command that reads so isn't given.
+    /// Omits the latest command that equals this one.
     Without(Rc<Command>),
-    /// Another command is given in the place of the latest one that reads so.
+    /// Replaces the latest command that equals `of` with `command`.
     Instead { of: Rc<Command>, command: Rc<Command> },
 }
 
@@ -32,10 +33,13 @@ impl Change {
         Change::Setting { of: None, setting: setting.into() }
     }
 
-    /// Reads a change of a run with these commands. A setting that nothing in it has, or a command that it never had, is an error.
+    /// Parses a change to a run with these commands.
+    ///
+    /// # Errors
+    /// Fails if the line is malformed, if the change applies to no command of the run, or if it produces an invalid configuration.
     pub fn parse(line: &str, run: &[Recorded]) -> Result<Change, LineError> {
         let line = line.trim();
-        // Spaces in place of what stands before it keep the columns in errors right.
+        // Replace the preceding text with spaces, so that errors report the right column.
         let padded = |part: &str, before: usize| " ".repeat(before) + part;
         let command = |part: &str, before: usize| Command::parse(&padded(part, before)).map(Rc::new).map_err(LineError::Unreadable);
         let (change, found, at, expected) = if let Some(command_line) = line.strip_prefix(WITHOUT) {
@@ -51,7 +55,7 @@ impl Change {
         let unknown = || ParseError { column: at + 1, found: found.to_owned(), expected, nearest: None };
         let first = change.first(run).and_then(|first| run.get(first)).ok_or_else(|| LineError::Unreadable(unknown()))?;
         match change.of(&first.command) {
-            // The rest of its line is not what was typed.
+            // The error's column refers to the rewritten command, not to the line that the user typed.
             Err(error) => Err(LineError::Unreadable(ParseError { column: 1, ..error })),
             Ok(other) => match other.and_then(|command| command.config_error()) {
                 Some(error) => Err(LineError::Refused(Refusal::Config(error))),
@@ -60,7 +64,7 @@ impl Change {
         }
     }
 
-    /// The first command of a run that it is about, by its index.
+    /// The index of the first command that this change affects.
     pub(super) fn first(&self, run: &[Recorded]) -> Option<usize> {
         match self {
             Change::Setting { of, setting } => run.iter().position(|recorded| recorded.command.with(of.as_deref(), setting).is_some()),
@@ -69,7 +73,7 @@ impl Change {
         }
     }
 
-    /// What the run itself says in the place of a setting, if it says that.
+    /// The changed setting as `name=value` in the original run, if the run sets it explicitly.
     pub fn before(&self, run: &[Recorded]) -> Option<String> {
         let Change::Setting { setting, .. } = self else { return None };
         let (name, _) = setting.split_once('=')?;
@@ -77,12 +81,12 @@ impl Change {
         Some(format!("{name}={value}"))
     }
 
-    /// Whether it is about a single command, and not about all that fit.
+    /// Whether the change affects one command rather than all matching commands.
     pub(super) fn is_single(&self) -> bool {
         matches!(self, Change::Without(_) | Change::Instead { .. })
     }
 
-    /// What becomes of a command: itself, another one or none.
+    /// Applies the change to a command. Returns the same command, a replacement, or `None` if the command is omitted.
     pub(crate) fn of(&self, command: &Rc<Command>) -> Result<Option<Rc<Command>>, ParseError> {
         let other = match self {
             Change::Setting { of, setting } => command.with(of.as_deref(), setting).transpose()?,
@@ -91,7 +95,7 @@ impl Change {
             Change::Instead { of, command: other } if of == command => return Ok(Some(other.clone())),
             Change::Without(_) | Change::Instead { .. } => None,
         };
-        // What was so already is no other command.
+        // Return the original `Rc` if the change had no effect.
         Ok(Some(other.filter(|other| *other != **command).map_or_else(|| command.clone(), Rc::new)))
     }
 }

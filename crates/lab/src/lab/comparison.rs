@@ -1,4 +1,4 @@
-//! Compares two runs: what only one of them has, and how both went. Times alone are no difference.
+//! Compares two runs: their metrics, and the facts that occur in only one of them. Timing alone is not a difference.
 
 mod records;
 
@@ -17,10 +17,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
-/// What may come up to so much later in the other run, after its end.
+/// A fact this close to the end of the other run is not a difference yet, because it may still occur there.
 const LATE: Micros = SECOND;
 
-/// One of two runs: `A` is the one that is looked at, and `B` its twin or another recording.
+/// One of two compared runs: `A` is the main run, and `B` is its twin or another recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Side {
     A,
@@ -33,18 +33,18 @@ impl Side {
     }
 }
 
-/// How a run went, in the figures that people compare.
+/// The summary metrics by which two runs are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     pub acknowledged: u64,
-    /// Acknowledged records that are gone.
+    /// Acknowledged records that were lost.
     pub lost: u64,
     pub stored_twice: u64,
-    /// Records that a group read again.
+    /// Records that a group consumed more than once.
     pub read_twice: u64,
-    /// The longest time in which no broker led a partition.
+    /// The longest time for which a partition had no leader.
     pub leaderless: Micros,
-    /// The longest that a record waited for its ack.
+    /// The longest time that a record waited for its ack.
     pub slowest_ack: Micros,
 }
 
@@ -61,70 +61,72 @@ impl Outcome {
         }
     }
 
-    /// Whether people would call both the same.
+    /// Whether both have equal counts and no significantly different duration.
     pub fn is_like(&self, other: &Outcome) -> bool {
         let counts = |of: &Outcome| (of.acknowledged, of.lost, of.stored_twice, of.read_twice);
         counts(self) == counts(other) && !differ(self.leaderless, other.leaderless) && !differ(self.slowest_ack, other.slowest_ack)
     }
 }
 
-/// Whether one time is so much longer than another that it isn't chance: at least twice as long, and 10 ms longer.
+/// Whether two durations differ by more than random variation: one is at least twice as long and at least 10 ms longer.
 pub fn differ(one: Micros, other: Micros) -> bool {
     let (short, long) = (one.min(other), one.max(other));
     long >= 2 * short && long - short >= SECOND / 100
 }
 
-/// How a fact of one run differs from all that the other has.
+/// How a fact of one run differs from the other run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Contrast {
-    /// The other doesn't say it.
+    /// The other run has no such fact.
     OnlyHere,
-    /// Both have this ack, but here the record wasn't committed yet.
+    /// Both runs have this ack, but in this run the record was not committed yet.
     EarlyAck,
-    /// Only here does a program outside write with these `acks`.
+    /// Only in this run does an external client produce with these `acks`.
     Acks(i16),
-    /// Both have this producer's records, but from this offset on in another order.
+    /// Both runs have this producer's records, but in a different order from this offset on.
     Order {
         producer: NodeId,
         offset: i64,
-        /// It sent them in another order, too.
+        /// Whether the producer also sent the records in a different order.
         is_sent_so: bool,
     },
-    /// The other lost this record.
+    /// The producer resent this record in this run, and the other run lost it.
     SentAgain(SentAgain),
 }
 
-/// Something that only one of two runs has.
+/// A fact that occurs in only one of two runs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
     pub side: Side,
-    /// The number of its fact in that run.
+    /// The number of the fact in the run of `side`.
     pub number: u64,
     pub entry: Rc<Entry>,
     pub contrast: Contrast,
-    /// What the other run has in its place.
+    /// The corresponding fact of the other run, if any.
     pub instead: Option<Rc<Entry>>,
 }
 
+/// The result of comparing two runs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// How A went, and how B did.
+    /// The metrics of run A and run B.
     pub outcomes: [Outcome; 2],
-    /// The first one first. Of what happens to records, only the first of each sort is here: the others follow from it.
+    /// In chronological order. For facts about records, only the first of each kind is listed, because the others follow from it.
     pub differences: Vec<Difference>,
-    /// The change has only just taken effect. What came of it is no difference yet, because the other run may still do the same.
+    /// Whether the change has only just taken effect. Its consequences are not differences yet, because the other run may still do the
+    /// same.
     pub is_change_recent: bool,
 }
 
-/// Why two recordings can't be compared: each has topics, but none that the other has.
+/// The error for two recordings that have no topic in common. Holds the topics of each.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NothingInCommon(pub [Vec<Rc<str>>; 2]);
 
 impl Comparison {
-    /// Whether two recordings have anything in common.
+    /// Checks that two recordings share a topic, or that neither has any.
     ///
     /// # Errors
-    /// The topics of both, if not.
+    /// Otherwise returns the topics of both recordings.
     pub fn is_possible(runs: [&Lab; 2]) -> Result<(), NothingInCommon> {
         let topics = runs.map(|run| {
             let topics = run.world().metadata().into_iter().flat_map(|image| image.topics.keys());
@@ -134,7 +136,7 @@ impl Comparison {
         if is_common || topics.iter().all(Vec::is_empty) { Ok(()) } else { Err(NothingInCommon(topics)) }
     }
 
-    /// Compares what was heard of two runs. The commands with these numbers are what was changed, and no difference themselves.
+    /// Compares the digests of two runs. `changed` holds the ids of each run's changed commands, which are not reported as differences.
     pub fn new(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Comparison {
         let is_recent = |side: usize| {
             runs[side].occurrences.values().flatten().any(|Occurrence { entry, .. }| {
@@ -149,28 +151,29 @@ impl Comparison {
     }
 }
 
-/// Something that a run has stated.
+/// One occurrence of a fact in a run.
 #[derive(Clone, Debug)]
 struct Occurrence {
     number: u64,
     entry: Rc<Entry>,
-    /// The records that it is about, if they may be reported in other pieces.
+    /// The offsets of the fact's records, for facts that the other run may split into different ranges.
     offsets: Range<i64>,
-    /// What it means if the other run lacks it.
+    /// The kind of difference to report if the other run lacks this occurrence.
     contrast: Contrast,
 }
 
-/// What was heard of a run, to compare it with another.
+/// A digest of a run's facts, for comparing it with another run.
 #[derive(Clone, Debug, Default)]
 pub struct Heard {
     outcome: Outcome,
     account: Account,
-    /// By what they say, apart from times.
+    /// Keyed by the fact's text without times and counters.
     occurrences: BTreeMap<String, Vec<Occurrence>>,
     records: Records,
-    /// The acks of each partition since its high watermark advanced last.
+    /// The acks of each partition since its high watermark last advanced.
     acks: BTreeMap<TopicPartition, Vec<(i64, u64, Rc<Entry>)>>,
-    /// The highest that each high watermark has been. That of a new leader starts lower, and passes committed records a second time.
+    /// The maximum high watermark of each partition so far. A new leader's high watermark starts lower and passes committed records a
+    /// second time.
     committed: BTreeMap<TopicPartition, i64>,
     /// The number of the next fact.
     next: u64,
@@ -178,19 +181,18 @@ pub struct Heard {
 }
 
 impl Heard {
-    /// All of a run up to its playhead.
+    /// Digests all facts of a run up to its playhead.
     pub fn of(run: &Lab) -> Heard {
         let mut heard = Heard::default();
         while heard.listen(run, usize::MAX) {}
         heard
     }
 
-    /// How the run went.
     pub fn outcome(&self) -> &Outcome {
         &self.outcome
     }
 
-    /// Hears at most so many further facts of a run, up to its playhead. False if there were none left.
+    /// Processes at most `limit` further facts of a run, up to its playhead. Returns true if more facts remain.
     pub fn listen(&mut self, run: &Lab, limit: usize) -> bool {
         let (facts, world) = (run.facts(), run.world());
         if self.next < facts.first() {
@@ -246,7 +248,7 @@ impl Heard {
         }
     }
 
-    /// Of something that happens again and again, it only matters that it happened.
+    /// Adds an occurrence. For a recurring fact only the earliest occurrence is kept, because the count does not matter.
     fn add(&mut self, words: String, new: Occurrence, happens_again: bool) {
         let known = self.occurrences.entry(words).or_default();
         match known.first_mut().filter(|_| happens_again) {
@@ -257,7 +259,7 @@ impl Heard {
     }
 }
 
-/// Whether a fact is repeated as often as time allows.
+/// Whether a fact recurs, so that its count depends on timing.
 fn happens_again(fact: &Fact) -> bool {
     let is_range = matches!(fact.subject(), Some(Subject::Records(..)));
     let is_retry =
@@ -265,7 +267,7 @@ fn happens_again(fact: &Fact) -> bool {
     is_retry || (fact.kind() == Kind::Cluster && !is_range)
 }
 
-/// The words of a fact, apart from times and counts, and the offsets that it is about. `None` if it only follows from others.
+/// A fact's text without times and counters, and the offsets that it covers. `None` for a fact that only follows from other facts.
 fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(String, Range<i64>)> {
     let fact = &entry.fact;
     let follows = fact.kind() == Kind::Detail
@@ -275,11 +277,11 @@ fn without_time(cluster: &Cluster, entry: &Entry, records: &Records) -> Option<(
         return None;
     }
     let offsets = match fact.subject() {
-        // An ack names its record, which may have another offset there.
+        // An ack is identified by its record, which may have a different offset in the other run.
         Some(Subject::Records(_, offsets)) if !matches!(fact, Fact::RecordAcknowledged { .. }) => Some(offsets),
         _ => None,
     };
-    // Another leader, controller or coordinator can say the same.
+    // Omit the node for facts that another leader, controller or coordinator could equally have emitted.
     let is_own = fact.subject().is_none()
         || entry.node.0 >= FIRST_CLIENT
         || matches!(fact, Fact::Truncated { .. } | Fact::DataLost { .. } | Fact::ReplicaFailed { .. });
@@ -315,10 +317,10 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
     }
     all.retain(|(side, Occurrence { entry, .. })| {
         let until = runs[side.other() as usize].until;
-        // A command is given at the same instant in both.
+        // A command is applied at the same instant in both runs, so it needs no grace period.
         let could_be_seen = entry.at <= if entry.cause == Cause::Command { until } else { until - LATE };
         let is_changed = matches!(entry.origin, Origin::Command(id) if changed[*side as usize].contains(&id));
-        // These only repeat the change itself.
+        // These facts only restate the change itself.
         let repeats = is_changed && (entry.cause == Cause::Command || matches!(entry.fact, Fact::ConfigChanged { .. }));
         could_be_seen && !repeats
     });
@@ -331,7 +333,7 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
             let is_same_sort = known.contrast == *contrast && known.entry.node == entry.node && name(&known.entry) == name(entry);
             is_of_records && known.side == side && is_same_sort
         };
-        // Both decide about the same thing, and not alike.
+        // Both runs made a decision about the same subject, with different results.
         let is_counterpart = |known: &&mut Difference| {
             let is_same_thing = known.entry.subject() == entry.subject() && name(&known.entry) == name(entry);
             !is_of_records && known.side != side && known.instead.is_none() && is_same_thing
@@ -344,7 +346,7 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
     }
     let records = runs.map(|run| &run.records);
     for found in [records::order(records), records::sent_again(records)].into_iter().flatten() {
-        // It says more than that the fact is there.
+        // This difference is more specific than an existing one for the same fact.
         told.retain(|known| (known.side, known.number) != (found.side, found.number));
         let place = told.partition_point(|known| known.entry.at <= found.entry.at);
         told.insert(place, found);
@@ -352,13 +354,13 @@ fn differences(runs: [&Heard; 2], changed: &[Vec<u64>; 2]) -> Vec<Difference> {
     told
 }
 
-/// What only one of two runs has of occurrences that say the same, by their indexes. Offset by offset, each is paired with the one that is
-/// nearest in time.
+/// Returns, for each run, the indexes of the occurrences that have no partner in the other run. All occurrences have the same key. For each
+/// offset, an occurrence is paired with the one nearest in time.
 fn unpaired(runs: [&[Occurrence]; 2]) -> [BTreeSet<usize>; 2] {
     let mut borders: Vec<i64> = runs.iter().flat_map(|run| run.iter()).flat_map(|one| [one.offsets.start, one.offsets.end]).collect();
     borders.sort_unstable();
     borders.dedup();
-    // All offsets between two borders fare alike.
+    // All offsets between two adjacent borders are covered by the same occurrences.
     let mut pieces = vec![[Vec::new(), Vec::new()]; borders.len()];
     for (side, run) in runs.iter().enumerate() {
         for (index, one) in run.iter().enumerate() {

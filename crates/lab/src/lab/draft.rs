@@ -1,4 +1,4 @@
-//! The scenario of a new cluster, from what a form asks for.
+//! Builds the scenario of a new cluster from the values of a form.
 
 use crate::sim::SECOND;
 use crate::world::command::{Command, NewCluster, Placement, Rate, Send, Subscription};
@@ -6,21 +6,23 @@ use crate::world::grammar;
 use std::rc::Rc;
 
 pub const MOST_BROKERS: i32 = grammar::MOST_BROKERS as i32;
-/// The keys that its producers use in turn.
+/// The record keys that the producers cycle through.
 const KEYS: &str = "apple,lime,lemon,cherry,plum,fig,mango";
 
+/// A topic in the form for a new cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DraftTopic {
-    /// Without a name it is left out.
+    /// A topic with an empty name is skipped.
     pub name: Rc<str>,
     pub partitions: i32,
     pub replication: i32,
 }
 
+/// The values of the form for a new cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Draft {
     pub brokers: i32,
-    /// The brokers are spread over this many.
+    /// The number of racks over which the brokers are spread.
     pub racks: i32,
     pub controllers: i32,
     pub topics: Vec<DraftTopic>,
@@ -36,7 +38,7 @@ impl Default for Draft {
 }
 
 impl Draft {
-    /// The scenario. What can't be, such as more replicas than brokers, is made smaller.
+    /// The scenario text. Impossible values, such as more replicas than brokers, are clamped.
     pub fn scenario(&self) -> String {
         let brokers = self.brokers.clamp(1, MOST_BROKERS);
         let racks = (b'a'..=b'z').take(self.racks.clamp(0, brokers) as usize).map(|letter| Rc::from(char::from(letter).to_string()));
@@ -68,7 +70,7 @@ impl Draft {
                 configs: Vec::new(),
             });
         }
-        // Until the group has settled.
+        // Wait until the group is stable.
         commands.push(Command::Wait { duration: 8 * SECOND });
         for (producer, topic) in producers.into_iter().zip(names.iter().cycle()) {
             let send = Send { topic: topic.clone(), partition: None, key: Some(KEYS.into()), value: None, count: None };

@@ -1,4 +1,4 @@
-//! Exports a run for other tools: its facts as JSON lines, and all that happened as Chrome's trace events, which Perfetto opens.
+//! Exports a run for other tools: its facts as JSON lines, or the whole run as Chrome trace events, which Perfetto can open.
 
 use super::messages::{Message, Messages, Way};
 use super::{Lab, Replay};
@@ -54,13 +54,13 @@ fn name_and_text(world: &World, entry: &Entry) -> (String, String) {
 
 #[derive(Default)]
 struct Trace {
-    /// The fields of each event.
+    /// The JSON fields of each event.
     events: Vec<String>,
     threads: SortedMap<NodeId, usize>,
 }
 
 impl Trace {
-    /// Adds an event of a node; `kind` are the fields that only some events have.
+    /// Adds an event on a node's thread. `kind` holds the JSON fields specific to the event type.
     fn add(&mut self, world: &World, node: NodeId, at: Micros, name: &str, kind: &str) {
         let next = self.threads.len() + 1;
         let tid = *self.threads.entry(node).or_insert(next);
@@ -72,7 +72,7 @@ impl Trace {
         self.events.push(format!("\"name\":{},\"pid\":1,\"tid\":{tid},\"ts\":{},{kind}", Quoted(name), at - EPOCH));
     }
 
-    /// Adds a message as an arrow between two slices. It ends only if the message has arrived.
+    /// Adds a message as an arrow between two slices. The arrow has an end only if the message arrived.
     fn message(&mut self, world: &World, message: &Message<String>) {
         let (id, name) = (message.id, &message.what);
         let mut end = |node: NodeId, at: Micros, arrow: &str| {

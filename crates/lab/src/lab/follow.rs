@@ -1,43 +1,43 @@
-//! Follows a run that another program records: what comes of it is simulated here too, wherever the playhead stands.
+//! Follows a run that another process records, by replaying its commands locally regardless of where the playhead is.
 
-use crate::world::error::{ScenarioError};
 use super::player::Player;
-use super::runner::{STEPS};
+use super::runner::STEPS;
 use super::{Lab, Recorded, Replay};
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::apply::CommandId;
 use crate::world::command::{Command, When};
+use crate::world::error::ScenarioError;
 use crate::world::script::{Script, Step};
 use crate::world::store::pack;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// What the other program tells.
+/// An update from the recording process.
 #[derive(Clone, Debug)]
 enum News {
-    /// It has given a command.
+    /// The remote run applied a command.
     Command(Command),
-    /// So far it has come.
+    /// The remote run reached the instant of this update.
     Reached,
-    /// The [`state_hash`](crate::world::Cluster::state_hash) of its cluster.
+    /// The [`state_hash`](crate::world::Cluster::state_hash) of the remote cluster.
     State(u64),
 }
 
-/// The run of another program.
+/// The local state of a run that another process records.
 #[derive(Clone, Debug)]
 pub(super) struct Followed {
-    /// Its end, as far as it is simulated here.
+    /// The furthest point of the remote run that has been simulated locally.
     pub(super) end: Replay,
-    /// What comes after that, oldest first.
+    /// Updates that have not been simulated yet, oldest first.
     news: VecDeque<(When, News)>,
-    /// Since when the other program's cluster is known to be in another state.
+    /// The first instant at which the remote state was found to differ from the local state.
     differs_since: Option<Micros>,
 }
 
-/// Commands with their instants, and the instant that was reached after them.
+/// Converts script steps into updates, followed by an update for the instant `end`.
 fn news(steps: Vec<Step>, end: Option<When>) -> impl Iterator<Item = (When, News)> {
-    // All but the set-up has its instant.
+    // Every command after the setup has a timestamp.
     let commands = steps.into_iter().filter_map(|step| Some((step.when?, News::Command(step.command))));
     commands.chain(end.map(|when| (when, News::Reached)))
 }
@@ -47,7 +47,10 @@ fn instant(text: &str) -> Option<When> {
 }
 
 impl Player {
-    /// Follows a run that another program records, from its scenario so far. Its set-up is simulated at once, and the rest by [`Lab::catch_up`].
+    /// Starts following a remote run, given its scenario so far. The setup is simulated immediately, and the rest by [`Lab::catch_up`].
+    ///
+    /// # Errors
+    /// Returns the line number and the error if a line cannot be parsed or a setup command fails.
     pub fn follow(scenario: &str) -> Result<Player, ScenarioError> {
         let mut set_up = Script::parse(scenario)?;
         let news = news(set_up.steps.split_off(set_up.opening()), set_up.end.take()).collect();
@@ -57,17 +60,18 @@ impl Player {
         Ok(player)
     }
 
-    /// Whether the playhead goes along with the end of a run that another program records.
+    /// Whether the playhead is tracking the end of a remote run.
     pub fn is_live(&self) -> bool {
         self.playing && self.lab.is_followed() && !self.lab.is_in_past()
     }
 
-    /// Goes to the end of a run that another program records, and stays there.
+    /// Moves the playhead to the end of the remote run and keeps it there.
     pub fn go_live(&mut self) {
         self.playing |= self.lab.go_to_followed_end();
     }
 
-    /// Simulates what is new in the run of another program, in at most so many steps. A playhead at its end goes along, unless it is paused.
+    /// Simulates at most `limit` steps of the remote run's pending updates. A playhead at the end of the run moves along unless it is
+    /// paused.
     pub fn catch_up(&mut self, limit: usize) {
         let is_live = self.is_live();
         self.lab.catch_up(limit);
@@ -78,12 +82,12 @@ impl Player {
 }
 
 impl Lab {
-    /// Whether another program records the run.
+    /// Whether another process records the run.
     pub fn is_followed(&self) -> bool {
         self.followed.is_some()
     }
 
-    /// Takes in the lines that the other program has recorded since. [`Lab::catch_up`] simulates them.
+    /// Queues scenario lines that the remote process has recorded. [`Lab::catch_up`] simulates them.
     pub fn hear(&mut self, lines: &str) {
         let Some(followed) = &mut self.followed else { return };
         match Script::parse(lines) {
@@ -92,7 +96,8 @@ impl Lab {
         }
     }
 
-    /// Takes in an instant with the other program's `state_hash` there, such as `@12.5 0123456789abcdef`, to compare it with the state here.
+    /// Queues an instant and the remote `state_hash` at that instant, such as `@12.5 0123456789abcdef`, for comparison with the local
+    /// state.
     pub fn hear_state(&mut self, line: &str) {
         let Some(followed) = &mut self.followed else { return };
         let (instant, hash) = line.trim().split_once(' ').unwrap_or_default();
@@ -102,19 +107,19 @@ impl Lab {
         }
     }
 
-    /// Takes in an instant before which the other program has forgotten everything, such as `@12.5`, and forgets that too.
+    /// Drops the history before an instant, such as `@12.5`, because the remote process has dropped it.
     pub fn hear_forgotten(&mut self, instant: &str) {
         if let Some(when) = self::instant(instant) {
             self.forget_before(when.at);
         }
     }
 
-    /// Like the other program's recording, the run then begins with a stored world. Nothing after the playhead is forgotten.
+    /// Drops the history before `at`, but nothing after the playhead. Like the remote recording, the run then begins with a stored world.
     fn forget_before(&mut self, at: Micros) {
         let (at, run) = (at.min(self.at.world.now), &mut self.run);
         let Some(first) = run.snapshots.iter().rposition(|snapshot| snapshot.world.now <= at) else { return };
         let start = run.snapshots[first].clone();
-        // The stored world takes the place of the last command that goes.
+        // The stored world replaces the last dropped command.
         let Some(gone) = start.applied.checked_sub(1).filter(|gone| *gone > 0) else { return };
         let world = Command::World(pack(&start.world.store()).into());
         run.commands.splice(..=gone, [Recorded { id: CommandId(0), step: 0, when: World::new().when(), command: Rc::new(world) }]);
@@ -128,18 +133,18 @@ impl Lab {
         self.followed.iter_mut().for_each(|followed| followed.end.applied -= gone);
     }
 
-    /// How far the other program has come.
+    /// The latest instant that the remote run is known to have reached.
     pub fn heard_until(&self) -> Micros {
         let last = self.followed.as_ref().and_then(|followed| followed.news.back());
         last.map_or(self.run.end_at, |(when, _)| when.at)
     }
 
-    /// Since when the state of the other program's cluster is known to differ from the state here, which should never happen.
+    /// The first instant at which the remote state was found to differ from the local state. This should never happen.
     pub fn differs_since(&self) -> Option<Micros> {
         self.followed.as_ref()?.differs_since
     }
 
-    /// Simulates what is new in the other program's run, in at most so many steps. The playhead stays.
+    /// Simulates at most `limit` steps of the remote run's pending updates, without moving the playhead.
     pub fn catch_up(&mut self, mut limit: usize) {
         let Some(Followed { end, news, differs_since }) = &mut self.followed else { return };
         while let Some((when, new)) = news.front().filter(|_| limit > 0) {
@@ -163,14 +168,14 @@ impl Lab {
         self.run.end_at = self.run.end_at.max(end.world.now);
     }
 
-    /// Moves the playhead to the end of another program's run; false if there is none.
+    /// Moves the playhead to the end of the remote run. Returns false if no remote run is followed.
     pub(super) fn go_to_followed_end(&mut self) -> bool {
         let Some(followed) = &self.followed else { return false };
         self.at = followed.end.clone();
         true
     }
 
-    /// Whether what comes next is up to another program.
+    /// Whether the playhead is at the end of a remote run, so that only the remote process can extend the run.
     pub(super) fn is_at_followed_end(&self) -> bool {
         self.followed.as_ref().is_some_and(|followed| self.at.position() == followed.end.position())
     }

@@ -3,7 +3,8 @@
 use super::runner;
 use crate::world::{World, canon};
 
-/// The result of [`golden_run`]. It changes with the rules and the canonical lines, but never between two builds of the same source.
+/// The expected result of [`golden_fingerprint`]. It changes with the simulation's rules and the canonical fact format, but never between
+/// two builds of the same source.
 pub const GOLDEN: u64 = 0x57e3_1b04_da3e_f7de;
 
 pub const SCENARIO: &str = "\

@@ -1,4 +1,4 @@
-//! Who assigns the partitions of a group, and how; and which facts are about that.
+//! The rebalance protocol and assignor of a consumer group, and the facts that concern its assignment.
 
 use super::Lab;
 use crate::kafka::clients::consumer::assignor::Assignor;
@@ -8,17 +8,17 @@ use crate::world::command::{Command, Subscription};
 use crate::world::trace::Entry;
 use crate::world::{ConsumerNode, World};
 
-/// Who assigns a group's partitions, and how.
+/// A group's rebalance protocol and assignor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupProtocol {
-    /// One of the members (`group.protocol=classic`).
+    /// One of the members computes the assignment (`group.protocol=classic`).
     Classic(Assignor),
-    /// The coordinator (`group.protocol=consumer`, KIP-848).
+    /// The coordinator computes the assignment (`group.protocol=consumer`, KIP-848).
     Consumer(ServerAssignor),
 }
 
 impl GroupProtocol {
-    /// What a group uses, by its newest member; `None` if nobody ever subscribed.
+    /// The protocol of the group's newest member, or `None` if no consumer has ever subscribed.
     pub fn of(world: &World, group: &str) -> Option<GroupProtocol> {
         let member = members(world, group).last()?;
         let config = member.client.config();
@@ -43,7 +43,7 @@ impl GroupProtocol {
         matches!(self, GroupProtocol::Classic(Assignor::CooperativeSticky) | GroupProtocol::Consumer(_))
     }
 
-    /// The consumer configurations that choose it.
+    /// The consumer configurations that select this protocol and assignor.
     pub fn configs(self) -> [(&'static str, String); 2] {
         match self {
             GroupProtocol::Classic(assignor) => [
@@ -56,14 +56,15 @@ impl GroupProtocol {
         }
     }
 
-    /// Whether Kafka refuses a consumer configuration together with this protocol, or it would choose another.
+    /// Whether a consumer configuration must be removed, because Kafka rejects it with this protocol or it would select another protocol or
+    /// assignor.
     fn replaces(self, config: &str) -> bool {
         let classic = ["session.timeout.ms", "heartbeat.interval.ms"];
         matches!(config, "group.protocol" | "partition.assignment.strategy" | "group.remote.assignor")
             || (matches!(self, GroupProtocol::Consumer(_)) && classic.contains(&config))
     }
 
-    /// The command that opens a member of a group, with this protocol. `None` for any other command.
+    /// Rewrites a command that opens a member of `group` to use this protocol. Returns `None` for any other command.
     pub(super) fn given_to(self, group: &str, command: &Command) -> Option<Command> {
         let mut command = Some(command).filter(|command| opens_member(command, group))?.clone();
         if let Command::Consumer { configs, .. } = &mut command {
@@ -74,7 +75,7 @@ impl GroupProtocol {
     }
 }
 
-/// The command that opened a group's first member, by its index.
+/// The index of the command that opened the group's first member.
 pub fn first_member(lab: &Lab, group: &str) -> Option<usize> {
     lab.commands().iter().take(lab.applied()).position(|recorded| opens_member(&recorded.command, group))
 }
@@ -91,7 +92,7 @@ pub fn members<'a>(world: &'a World, group: &str) -> impl Iterator<Item = &'a Co
     world.consumers().map(|(_, consumer)| consumer).filter(is_member)
 }
 
-/// The client that a coordinator means: with the classic protocol a member's id is the client's with a UUID behind it.
+/// The client id within a member id. With the classic protocol, a member id is the client id followed by a UUID.
 pub fn client_of(member: &str) -> &str {
     match member.len().checked_sub(37).map(|cut| member.split_at_checked(cut)) {
         Some(Some((client, uuid))) if uuid.starts_with('-') && uuid.bytes().filter(|&b| b == b'-').count() == 5 => client,
@@ -99,18 +100,18 @@ pub fn client_of(member: &str) -> &str {
     }
 }
 
-/// Whether the coordinator means this client.
+/// Whether the member id belongs to the client called `name`.
 pub fn is_client(member: &str, name: &str) -> bool {
     member == name || client_of(member) == name
 }
 
-/// Whether a fact tells who reads what in a group, or why.
+/// Whether a fact changes or explains the group's partition assignment.
 pub fn is_about(world: &World, group: &str, entry: &Entry) -> bool {
     match &entry.fact {
         Fact::PollingStopped | Fact::PollingResumed | Fact::Paused | Fact::Resumed | Fact::Killed | Fact::Stopped => {
             world.consumer(entry.node).is_some_and(|consumer| consumer.group.as_deref() == Some(group))
         }
-        // Who reads what doesn't change by them.
+        // These facts do not change which member reads which partition.
         Fact::OffsetsCommitted { .. }
         | Fact::MemberAway { .. }
         | Fact::RebalanceOverdue { .. }

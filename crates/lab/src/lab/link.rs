@@ -1,16 +1,15 @@
-//! Links: a whole run in the fragment of a URL, as `1.PLAYHEAD.DATA` or `1.PLAYHEAD~VIEW.DATA`.
+//! Encodes a whole run in the fragment of a URL, as `1.PLAYHEAD.DATA` or `1.PLAYHEAD~VIEW.DATA`.
 //!
-//! `1` is the version. PLAYHEAD is an instant in microseconds since the start; `-2` after it means that only two of that instant's steps and
-//! commands are done. DATA is URL-safe base64: a checksum of the scenario, one of the world it ends in, and the deflated scenario. VIEW is
-//! base64 too: what is open on the page. The link of a lesson, `1.q.DATA`, has the texts of its questions in the scenario's place. Every link
-//! opens for ever, so `link-1.txt`, which they are deflated against, never changes.
+//! `1` is the version. PLAYHEAD is an instant in microseconds since the start; a suffix `-2` means that only two of that instant's steps
+//! and commands have been executed. DATA is URL-safe base64 of a checksum of the scenario, a checksum of the final world, and the deflated
+//! scenario. VIEW, also base64, describes which parts of the page are open. A lesson link, `1.q.DATA`, holds the texts of its questions
+//! instead of a scenario. Old links must keep working, so the deflate dictionary `link-1.txt` must never change.
 
-use crate::world::error::{LineError, ScenarioError};
-use std::fmt;
 use super::Lab;
 use super::player::Player;
 use super::scenario::titled;
 use crate::sim::{EPOCH, Micros};
+use crate::world::error::{LineError, ScenarioError};
 use crate::world::script::Script;
 use crate::world::{World, canon};
 use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
@@ -18,29 +17,30 @@ use base64::{DecodeError, Engine, alphabet};
 use miniz_oxide::deflate::core::{CompressorOxide, TDEFLFlush, compress_to_output, create_comp_flags_from_zip_params};
 use miniz_oxide::inflate::TINFLStatus;
 use miniz_oxide::inflate::core::{DecompressorOxide, decompress, inflate_flags::TINFL_FLAG_USING_NON_WRAPPING_OUTPUT_BUF};
+use std::fmt;
 
 const DICTIONARY: &[u8] = include_bytes!("link-1.txt");
-/// The longest scenario in a link, in bytes, so that a short link can't fill the memory.
+/// The maximum size of an inflated scenario, so that a short link cannot exhaust memory.
 const MOST: usize = 1 << 20;
-/// The longest run in a link: some six hours of the opening scene. Anyone can make a link, and none should block the page for long.
+/// The maximum length of a linked run: about six hours of the default scenario. Links are untrusted and must not block the page for long.
 const STEPS: u64 = 2_000_000;
-/// A link that was cut short may end within a byte.
+/// Allows trailing bits, because a truncated link may end in the middle of a byte.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
-/// Why a link can't be opened. Characters count from 1.
+/// Why a link cannot be opened. Character positions start at 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkError {
-    /// It doesn't begin with a known version.
+    /// The link does not begin with a known version.
     Version { found: String },
-    /// No link has this here.
+    /// The link has invalid data at this position.
     Damaged { at: usize },
-    /// It ends too early, within this act (from 1), or in the set-up (0).
+    /// The link is truncated within user action number `act` (from 1), or within the setup (0).
     CutShort { at: usize, act: usize },
-    /// It can be read, but is not the text that was linked.
+    /// The link can be decoded, but its text is not UTF-8 or fails the checksum.
     Changed,
     /// The scenario is longer than a megabyte.
     TooLong,
-    /// A line of the scenario can't be done.
+    /// The scenario line with this number cannot be parsed or executed.
     Scenario(ScenarioError),
 }
 
@@ -60,29 +60,29 @@ impl fmt::Display for LinkError {
 
 impl std::error::Error for LinkError {}
 
-/// What a link holds.
+/// The decoded contents of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
     pub scenario: String,
-    /// As [`Lab::place`] gives it.
+    /// The playhead, as returned by [`Lab::playhead_position`].
     place: (Micros, Option<u64>),
     view: String,
     ending: u16,
 }
 
-/// A run that was opened from a link, paused where its playhead was.
+/// A run that was opened from a link, paused at the linked playhead.
 #[derive(Clone, Debug)]
 pub struct Opened {
     pub player: Player,
-    /// What the run was called; empty if it had no name.
+    /// The run's title, or empty if it has none.
     pub title: String,
-    /// Whether it ended as it did when the link was made. Rules that changed since then may let it end differently.
+    /// Whether the run ends in the same state as when the link was created. Later changes to the simulation may change the result.
     pub ends_as_linked: bool,
-    /// What was open on the page, in the page's own words.
+    /// Which parts of the page were open, in a format that the page defines.
     pub view: String,
 }
 
-/// The link of a whole run with its title, if it has one, and of what is open on the page.
+/// Encodes a run, its optional title and the page's view state as a link.
 pub fn link(lab: &Lab, title: &str, view: &str) -> String {
     let scenario = titled(title, lab.scenario());
     let (at, done) = lab.place();
@@ -91,7 +91,7 @@ pub fn link(lab: &Lab, title: &str, view: &str) -> String {
     format!("1.{}{done}{view}.{}", at - EPOCH, pack(&scenario, ending(&lab.end())))
 }
 
-/// The DATA of a link: a text, and a number that belongs to it.
+/// Encodes a text and an accompanying number as the DATA part of a link.
 pub fn pack(text: &str, number: u16) -> String {
     let mut data = checksum(text).to_be_bytes().to_vec();
     data.extend(number.to_be_bytes());
@@ -99,13 +99,17 @@ pub fn pack(text: &str, number: u16) -> String {
     BASE64.encode(data)
 }
 
-/// Runs what a link holds.
+/// Decodes a link and simulates its run.
+///
+/// # Errors
+/// Fails if the link cannot be decoded or its scenario cannot be run. A command that is rejected after the cluster was created only ends
+/// the run early.
 pub fn open(link: &str) -> Result<Opened, LinkError> {
     let Link { scenario, place, view, ending: linked } = read(link)?;
     let script = Script::parse(&scenario).map_err(LinkError::Scenario)?;
     let (mut player, ran) = Player::run(&script, STEPS);
     match &ran {
-        // Newer rules may refuse what was accepted once. The run ends there.
+        // A newer version may reject a command that was once accepted. The run then ends at that command.
         Err(ScenarioError { cause: LineError::Refused(_), .. }) if player.lab.world().created.is_some() => {}
         Err(error) => return Err(LinkError::Scenario(error.clone())),
         Ok(()) => {}
@@ -116,7 +120,10 @@ pub fn open(link: &str) -> Result<Opened, LinkError> {
     Ok(Opened { player, title: script.title().to_owned(), ends_as_linked, view })
 }
 
-/// Unpacks a link without running it.
+/// Decodes a link without running it.
+///
+/// # Errors
+/// Fails if the version is unknown, or if the link is damaged, truncated or too long.
 pub fn read(link: &str) -> Result<Link, LinkError> {
     let Some(rest) = link.strip_prefix("1.") else {
         return Err(LinkError::Version { found: link.split('.').next().unwrap_or_default().chars().take(20).collect() });
@@ -130,11 +137,11 @@ pub fn read(link: &str) -> Result<Link, LinkError> {
     Ok(Link { scenario, place, view, ending })
 }
 
-/// What was packed into a link's DATA, which begins after so many bytes.
+/// Decodes the DATA part of a link, which starts at byte `data_at`. The inverse of [`pack`].
 pub fn unpack(link: &str, data_at: usize) -> Result<(String, u16), LinkError> {
-    // Chats take the punctuation behind a link for a part of it.
+    // Chat programs include trailing punctuation in a link.
     let data = link[data_at..].trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c));
-    // One character alone holds no byte.
+    // A single leftover base64 character does not encode a byte.
     let whole = if data.len() % 4 == 1 { &data.as_bytes()[..data.len() - 1] } else { data.as_bytes() };
     let bytes = BASE64.decode(whole).map_err(|error| match error {
         DecodeError::InvalidByte(at, _) => LinkError::Damaged { at: data_at + at + 1 },
@@ -169,7 +176,7 @@ fn checksum(text: &str) -> u16 {
     canon::fnv1a(text.as_bytes()) as u16
 }
 
-/// Tells the ends of runs apart by what can be seen of them.
+/// A checksum of the observable state in which a run ends.
 fn ending(world: &World) -> u16 {
     checksum(&canon::state(world))
 }
@@ -184,7 +191,7 @@ fn deflate(text: &[u8], data: &mut Vec<u8>) {
     });
 }
 
-/// How it went, how many bytes were read, and the text so far.
+/// Returns the status, the number of input bytes read, and the text inflated so far.
 fn inflate(data: &[u8]) -> (TINFLStatus, usize, Vec<u8>) {
     let begin = DICTIONARY.len();
     let mut text = vec![0; begin + MOST];

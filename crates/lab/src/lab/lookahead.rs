@@ -1,19 +1,19 @@
-//! Looks ahead: runs a copy of the world on from the playhead, to learn when something happens if nobody acts.
+//! Runs a copy of the world ahead of the playhead, to find out when something will happen if the user does nothing.
 
 use super::{Lab, Prefix, Replay};
 use crate::sim::{Micros, SECOND};
 use crate::world::World;
 use crate::world::trace::Entry;
 
-/// What takes longer than this counts as never; Kafka's longest timers that matter here take five minutes.
+/// Anything later than this is treated as never happening. Kafka's longest relevant timers are five minutes.
 const HORIZON: Micros = 600 * SECOND;
 
-/// How far [`last_instant_before`] looks, in steps and in cluster time. It runs within one frame.
+/// Limits for [`last_instant_before`], in steps and in simulated time. It must finish within one frame.
 const MAX_STEPS_AT_ONCE: usize = 2_000;
 const MAX_TIME_AT_ONCE: Micros = 10 * SECOND;
 
-/// The last instant before the first step of a kind, which is known by the world after it and the facts it stated. If there is none nearby, it
-/// is the last instant that was looked at.
+/// The last instant before the first step that matches `is_wanted`, which receives the world after the step and the step's facts. If no
+/// step within the limits matches, returns the last instant examined.
 pub fn last_instant_before(lab: &Lab, is_wanted: &dyn Fn(&World, &[Entry]) -> bool) -> Micros {
     let mut at = lab.at.clone();
     for _ in 0..MAX_STEPS_AT_ONCE {
@@ -28,10 +28,10 @@ pub fn last_instant_before(lab: &Lab, is_wanted: &dyn Fn(&World, &[Entry]) -> bo
     at.world.now - 1
 }
 
-/// The search for the next instant of a kind.
+/// An incremental search for the next step that matches a predicate.
 #[derive(Clone, Debug)]
 pub struct Lookahead {
-    /// Whether a step was of that kind, by the world after it and the facts it stated.
+    /// The predicate. It receives the world after a step and the facts of that step.
     is_wanted: fn(&World, &[Entry]) -> bool,
     scout: Option<Scout>,
 }
@@ -41,7 +41,7 @@ struct Scout {
     at: Replay,
     /// The playhead's position when the world was copied.
     from: u64,
-    /// The commands of the run that was copied. After another one, everything may happen differently.
+    /// The run's commands when the world was copied. Any further command invalidates the copy.
     commands: Prefix,
     is_there: bool,
 }
@@ -51,12 +51,12 @@ impl Lookahead {
         Lookahead { is_wanted, scout: None }
     }
 
-    /// The instant after the playhead, as soon as it is known.
+    /// The time of the next matching step after the playhead, once it has been found.
     pub fn found(&self) -> Option<Micros> {
         self.scout.as_ref().filter(|scout| scout.is_there).map(|scout| scout.at.world.now)
     }
 
-    /// Looks on for at most `steps` steps; true if that told anything new.
+    /// Searches at most `steps` further steps. Returns true if the search made progress.
     pub fn look(&mut self, lab: &Lab, steps: usize) -> bool {
         let playhead = lab.at.position();
         let commands = Prefix::of(lab.commands());

@@ -1,5 +1,5 @@
-//! What became of the messages of a run. A recording doesn't keep them: whoever wants to know simulates a stretch once more, and looks at it after
-//! every step.
+//! Tracks the delivery of a run's messages. Messages are not recorded, so the caller replays an interval and inspects the world after every
+//! step.
 
 use super::{Lab, Replay, Run};
 use crate::kafka::protocol::{Request, Response};
@@ -8,38 +8,38 @@ use crate::sim::{Micros, NodeId, Origin, SortedMap};
 use crate::world::World;
 use crate::world::trace::Entry;
 
-/// How far a message came.
+/// The delivery status of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
-    /// It is on its way, or a cut link holds it.
+    /// The message is in flight, or held back by a cut link.
     Flying,
     Arrived,
-    /// It arrived where nobody read it: its receiver was gone, or had closed the connection.
+    /// The message arrived but was not read: the receiver was down or had closed the connection.
     Unread,
-    /// It was lost with its connection.
+    /// The message was lost with its connection.
     Lost,
 }
 
-/// A message, and what was read of it when it was first seen.
+/// A tracked message, with the data extracted from it when it was first seen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message<T> {
     pub id: u64,
     pub from: NodeId,
     pub to: NodeId,
     pub sent_at: Micros,
-    /// When it arrives, or would have arrived.
+    /// When the message arrives, or would have arrived.
     pub arrives_at: Micros,
-    /// When it was last seen on its way, or ended.
+    /// When the message was last seen in flight, or when it arrived or was lost.
     pub seen_at: Micros,
     pub way: Way,
-    /// What made its sender send it.
+    /// The cause for which the message was sent.
     pub origin: Origin,
     pub what: T,
     is_held: bool,
     is_awaited: bool,
 }
 
-/// The messages in flight, seen step by step.
+/// Tracks the messages in flight from step to step.
 #[derive(Clone, Debug)]
 pub struct Messages<T> {
     flying: SortedMap<u64, Message<T>>,
@@ -52,7 +52,8 @@ impl<T> Default for Messages<T> {
 }
 
 impl<T> Messages<T> {
-    /// Looks at a world after a step, and returns the messages that ended in it. `read` reads a new one; those of which it reads nothing are left out.
+    /// Inspects the world after a step, and returns the messages that arrived or were lost in that step. `read` extracts the data of a new
+    /// message, or returns `None` to ignore it.
     pub fn look(
         &mut self,
         world: &World,
@@ -72,7 +73,7 @@ impl<T> Messages<T> {
             ended.push(message);
         };
         for (flight, request, response) in world.messages() {
-            // Both are in the order of their ids.
+            // Both sequences are sorted by message id.
             while let Some((_, gone)) = before.next_if(|(id, _)| *id < flight.id) {
                 end(gone);
             }
@@ -93,19 +94,18 @@ impl<T> Messages<T> {
         ended
     }
 
-    /// Those that are on their way.
     pub fn flying(&self) -> impl Iterator<Item = &Message<T>> {
         self.flying.iter().map(|(_, message)| message)
     }
 
-    /// The same, when nobody looks any more.
+    /// Consumes the tracker and returns the messages that are still in flight.
     pub fn into_flying(self) -> impl Iterator<Item = Message<T>> {
         self.flying.into_iter().map(|(_, message)| message)
     }
 }
 
 impl Lab {
-    /// Simulates a stretch of the run once more. `see` sees the world at its beginning, and after each step with the facts of that step.
+    /// Replays an interval of the run. Calls `see` with the world at the start, and then after each step with that step's facts.
     pub fn watch(&self, from: Micros, to: Micros, mut see: impl FnMut(&World, &[Entry])) {
         let snapshot = self.nearest(|snapshot| snapshot.world.now <= from);
         let mut at = if self.now() <= from && self.at.position() > snapshot.position() { self.at.clone() } else { snapshot };

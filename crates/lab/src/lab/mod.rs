@@ -1,4 +1,4 @@
-//! Records a world, so that it can be rewound and run again from any instant.
+//! Records a simulation run, so that it can be rewound and replayed from any instant.
 
 pub mod alternatives;
 pub mod change;
@@ -37,46 +37,46 @@ use follow::Followed;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-/// Steps between snapshots.
+/// The number of simulation steps between two snapshots.
 const SNAPSHOT_STEPS: u64 = 2_048;
-/// The most snapshots kept; beyond that, every second one of the older half is dropped.
+/// The maximum number of snapshots. Beyond it, every second snapshot in the older half is dropped.
 const MAX_SNAPSHOTS: usize = 512;
-/// The most facts kept, so that a page left open overnight stays small.
+/// The maximum number of retained facts, which bounds the memory of a page that is left open overnight.
 const MAX_FACTS: usize = 200_000;
 
-/// A command of a recording.
+/// A recorded command, with the position in the run at which it was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recorded {
     pub id: CommandId,
-    /// The number of steps done before it.
+    /// The number of simulation steps executed before this command.
     pub step: u64,
     pub when: When,
     pub command: Rc<Command>,
 }
 
-/// A world that goes through a run.
+/// A world and its position in the recorded commands.
 #[derive(Clone, Debug, Default)]
 struct Replay {
     world: World,
-    /// How many of the run's commands it has had.
+    /// How many of the recorded commands have been applied to `world`.
     applied: usize,
 }
 
-/// A run: its commands and facts, and snapshots to go back to.
+/// The commands and facts of a run, and the snapshots used for seeking.
 #[derive(Clone, Debug)]
 struct Run {
     commands: Vec<Recorded>,
-    /// How many of the commands set the scene up.
+    /// How many leading commands are the setup.
     opening: usize,
-    /// How many of these began with the answer to the one before, each.
+    /// How many leading commands were each applied as soon as the previous one completed.
     in_turn: usize,
-    /// Those of them by which somebody did something to the cluster, by their indexes.
+    /// The indexes of the commands that are user actions; see [`is_user_action`].
     acts: Vec<usize>,
-    /// Commands that were one act of the person: the first of each such row, and the one after the last.
+    /// Half-open index ranges of commands that are undone together as one user action.
     together: Vec<(usize, usize)>,
     snapshots: Vec<Rc<Replay>>,
     facts: VecDeque<Rc<Entry>>,
-    /// How many facts were dropped from the front.
+    /// How many of the oldest facts have been dropped from `facts`.
     forgotten: u64,
     /// The furthest step and instant that the run has reached.
     end_step: u64,
@@ -86,10 +86,10 @@ struct Run {
 /// A world with its recording.
 #[derive(Clone, Debug)]
 pub struct Lab {
-    /// The playhead.
+    /// The world at the playhead.
     at: Replay,
     run: Run,
-    /// Another program records the run, and decides what comes next.
+    /// Set while another process records the run and this lab only replays it.
     followed: Option<Followed>,
 }
 
@@ -104,7 +104,7 @@ impl Lab {
         Lab::of(World::new())
     }
 
-    /// Records a world that has not had a command yet.
+    /// Starts recording a world to which no command has been applied yet.
     pub fn of(world: World) -> Lab {
         let run = Run {
             commands: Vec::new(),
@@ -128,7 +128,7 @@ impl Lab {
         &self.at.world
     }
 
-    /// The playhead.
+    /// The time at the playhead.
     pub fn now(&self) -> Micros {
         self.at.world.now
     }
@@ -138,7 +138,7 @@ impl Lab {
         self.run.end_at
     }
 
-    /// Whether the run goes on after the playhead.
+    /// Whether the recording continues after the playhead.
     pub fn is_in_past(&self) -> bool {
         self.at.world.step < self.run.end_step || self.at.world.now < self.run.end_at || self.at.applied < self.run.commands.len()
     }
@@ -148,7 +148,7 @@ impl Lab {
         &self.run.commands
     }
 
-    /// The command of the run with this number.
+    /// The recorded command with this id.
     pub fn command(&self, id: u64) -> Option<&Recorded> {
         let at = self.run.commands.binary_search_by_key(&id, |recorded| recorded.id.0).ok()?;
         self.run.commands.get(at)
@@ -159,13 +159,13 @@ impl Lab {
         self.at.applied
     }
 
-    /// What people did to the cluster, among the commands from this one on, also after the playhead. Each comes with its index.
+    /// The user actions from command index `first` on, each with its index, including those after the playhead.
     pub fn acts(&self, first: usize) -> impl DoubleEndedIterator<Item = (usize, &Recorded)> {
         let before = self.run.acts.partition_point(|index| *index < first);
         self.run.acts[before..].iter().map(|index| (*index, &self.run.commands[*index]))
     }
 
-    /// The consumers of a group, and since when each belongs to it. One that is opened again may change its group.
+    /// The consumers of a group, each with the time since which it has been a member. A reopened consumer may change its group.
     pub fn members_since(&self, group: &str) -> BTreeMap<NodeId, Micros> {
         let mut since = BTreeMap::new();
         for recorded in &self.commands()[..self.at.applied] {
@@ -182,23 +182,24 @@ impl Lab {
         since
     }
 
-    /// How many of [`Lab::commands`] set the scene up.
+    /// How many of [`Lab::commands`] are the setup.
     pub fn opening(&self) -> usize {
         self.run.opening
     }
 
-    /// Marks the first commands as the set-up, in which each began with the answer to the one before. Every later one is the user's.
+    /// Marks the first `opening` commands as a setup in which each command was applied as soon as the previous one completed. Later
+    /// commands are the user's.
     pub fn opened(&mut self, opening: usize) {
         self.run.in_turn = opening.min(self.run.commands.len());
         self.run.opening = self.run.in_turn;
     }
 
-    /// Marks the first commands as the set-up, whenever each was given.
+    /// Marks the first `opening` commands as the setup, regardless of when they were applied.
     pub fn prepared(&mut self, opening: usize) {
         self.run.opening = opening.min(self.run.commands.len());
     }
 
-    /// How many commands began with the answer to the one before, so that a scenario needn't say when.
+    /// How many leading commands were each applied as soon as the previous one completed. These need no timestamp in a scenario.
     pub fn in_turn(&self) -> usize {
         self.run.in_turn
     }
@@ -214,7 +215,7 @@ impl Lab {
         (collected.saturating_sub(self.run.forgotten) as usize).min(self.run.facts.len())
     }
 
-    /// What has happened at the playhead.
+    /// The facts up to the playhead.
     pub fn facts(&self) -> Facts<'_> {
         self.first_facts(self.happened())
     }
@@ -226,10 +227,13 @@ impl Lab {
 
     // ---- acting
 
-    /// Applies a command at the playhead. In the past this starts a new run, as [`Lab::branch`] does.
+    /// Applies a command at the playhead. If the playhead is in the past, this starts a new run, as [`Lab::branch`] does.
+    ///
+    /// # Errors
+    /// Returns the [`Refusal`] if the world rejects the command. The recording is then unchanged.
     pub fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal> {
         if self.is_in_past() || self.is_followed() {
-            // If it is refused, this run stays.
+            // Try the command on a clone first, so that a rejected command does not truncate the run.
             self.at.world.clone().apply(command)?;
             self.cut();
             let id = self.run.apply(&mut self.at, command)?;
@@ -239,20 +243,21 @@ impl Lab {
         self.run.apply(&mut self.at, command)
     }
 
-    /// Takes a command's answer, once there is one.
+    /// Takes a command's output, or returns `None` if it is not available yet.
     pub fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>> {
         self.at.world.take_answer(id)
     }
 
-    /// Starts a new run at the playhead, without what lay ahead. Whoever wants to return to the old run keeps a clone of this, or its scenario.
+    /// Starts a new run at the playhead and discards the recording after it. To return to the old run, keep a clone of the lab or its
+    /// scenario.
     ///
-    /// Programs outside stay in the old run: their connections close.
+    /// External clients stay with the old run, so their connections are closed.
     pub fn branch(&mut self) {
         self.cut();
         self.close_connections();
     }
 
-    /// Ends the run at the playhead.
+    /// Discards the recording after the playhead.
     fn cut(&mut self) {
         self.followed = None;
         let happened = self.happened();
@@ -270,12 +275,12 @@ impl Lab {
 
     fn close_connections(&mut self) {
         for connection in self.at.world.connections() {
-            // What comes from outside is never refused.
+            // `Command::Outside` is never rejected.
             _ = self.run.apply(&mut self.at, &Command::Outside(Outside::Close { connection }));
         }
     }
 
-    /// Undoes the last act of a person, except the first `keep` commands: starts a new run from just before it.
+    /// Undoes the last user action by starting a new run just before it. The first `keep` commands are never undone.
     pub fn undo(&mut self, keep: usize) -> Option<Rc<Command>> {
         let last = self.run.acts.iter().rfind(|index| **index < self.at.applied).copied().filter(|index| *index >= keep)?;
         let command = self.run.commands.get(last)?.command.clone();
@@ -285,14 +290,14 @@ impl Lab {
         Some(command)
     }
 
-    /// All commands since this one were one act: [`Lab::undo`] takes them back together.
+    /// Groups the commands from index `first` on into one user action, which [`Lab::undo`] reverts as a whole.
     pub fn was_one_act(&mut self, first: usize) {
         self.run.together.push((first, self.run.commands.len()));
     }
 
     // ---- time
 
-    /// Does one step, new or replayed; returns false if nothing is due.
+    /// Executes one new or replayed step. Returns false if nothing is due.
     pub fn step(&mut self) -> bool {
         if self.is_at_followed_end() {
             return false;
@@ -314,7 +319,7 @@ impl Lab {
         false
     }
 
-    /// Sets the clock to `at`, before which nothing is due.
+    /// Advances the clock to `at`. No step may be due before that time.
     pub fn idle_to(&mut self, at: Micros) {
         let at = if self.is_followed() { at.min(self.run.end_at) } else { at };
         self.at.world.idle_to(at);
@@ -329,7 +334,7 @@ impl Lab {
         self.at.next_at(&self.run.commands)
     }
 
-    /// The instant of the playhead and, if more happens in it, how many of its steps and commands are done.
+    /// The time at the playhead and, if more steps or commands are due at that time, how many have already been executed at it.
     pub fn place(&self) -> (Micros, Option<u64>) {
         let now = self.now();
         let commands = self.run.commands[..self.at.applied].iter().rev().take_while(|recorded| recorded.when.at == now).count() as u64;
@@ -337,7 +342,7 @@ impl Lab {
         (now, is_within.then(|| self.at.world.steps_now() + commands))
     }
 
-    /// Moves the playhead to where [`Lab::place`] was, but not beyond the end of the run.
+    /// Moves the playhead to a position returned by [`Lab::playhead_position`], but not beyond the end of the run.
     pub fn seek_place(&mut self, (at, done): (Micros, Option<u64>)) {
         let at = at.clamp(EPOCH, self.run.end_at);
         let Some(done) = done else { return self.seek(at) };
@@ -364,7 +369,7 @@ impl Lab {
         self.advance_to(at, usize::MAX);
     }
 
-    /// Moves the playhead to just before a command of the run, by its index.
+    /// Moves the playhead to just before the command at `index`.
     pub fn seek_command(&mut self, index: usize) {
         if let Some(recorded) = self.run.commands.get(index).cloned() {
             self.go_to(recorded.step + index as u64);
@@ -372,7 +377,7 @@ impl Lab {
         }
     }
 
-    /// The world just before a command of the run, by its index.
+    /// The world just before the command at `index`.
     pub fn before(&self, index: usize) -> Option<World> {
         let recorded = self.run.commands.get(index)?;
         let position = recorded.step + index as u64;
@@ -391,7 +396,7 @@ impl Lab {
         }
     }
 
-    /// Moves the playhead to where this many steps and commands had been done.
+    /// Moves the playhead to `position`, which counts executed steps and commands.
     fn go_to(&mut self, position: u64) {
         self.at = self.nearest(|s| s.position() <= position);
         while self.at.position() < position && self.step() {}
@@ -418,7 +423,7 @@ impl Lab {
         }
     }
 
-    /// The last snapshot that fits, or the beginning.
+    /// The latest snapshot for which `fits` is true, or a blank world if there is none.
     fn nearest(&self, fits: impl Fn(&Replay) -> bool) -> Replay {
         let beginning = || Replay { world: self.at.world.blank(), applied: 0 };
         self.run.snapshots.iter().rfind(|s| fits(s)).map_or_else(beginning, |snapshot| (**snapshot).clone())
@@ -426,7 +431,7 @@ impl Lab {
 }
 
 impl Run {
-    /// Gives a command to a world at the end of the run.
+    /// Applies a command to a world at the end of the run, and records the command.
     fn apply(&mut self, at: &mut Replay, command: &Command) -> Result<CommandId, Refusal> {
         let (step, when, recorded) = (at.world.step, at.world.when(), Rc::new(at.world.recorded(command)));
         let id = at.world.apply(command)?;
@@ -439,12 +444,12 @@ impl Run {
         Ok(id)
     }
 
-    /// Keeps the facts that are new, and takes a snapshot when one is due.
+    /// Moves the world's new facts into the recording, and takes a snapshot when one is due.
     fn collect(&mut self, at: &mut Replay) {
         let facts = at.world.drain_facts();
         let first = at.world.fact_count - facts.len() as u64;
         if self.facts.is_empty() {
-            // A stored world had others before.
+            // A restored world has already emitted facts that are not in this recording.
             self.forgotten = first;
         }
         for (index, fact) in (first..).zip(facts) {
@@ -477,7 +482,7 @@ impl Run {
 }
 
 impl Replay {
-    /// The number of steps and commands done.
+    /// The number of steps and commands executed so far.
     fn position(&self) -> u64 {
         self.world.step + self.applied as u64
     }
@@ -492,19 +497,19 @@ impl Replay {
         self.next_command(commands).map_or(self.world.next_at(), |next| Some(next.when.at))
     }
 
-    /// Applies the next command or does the next step; false if nothing is due.
+    /// Applies the next command or executes the next step. Returns false if nothing is due.
     fn step(&mut self, commands: &[Recorded]) -> bool {
         let Some(recorded) = self.next_command(commands) else { return self.world.step() };
         self.world.idle_to(recorded.when.at);
         let replayed = self.world.apply(&recorded.command);
-        // It was accepted when it was recorded, and the state depends on nothing but the recording.
+        // The command was accepted when it was recorded, and the state depends only on the recording.
         assert!(replayed.is_ok(), "a recorded command is accepted again");
         self.applied += 1;
         true
     }
 }
 
-/// Whether a person does something to the cluster by this command: it is no question, and no program outside gave it.
+/// Whether a command is a user action on the cluster, as opposed to a query, a promise, a wait or a request from an external client.
 pub fn is_act(command: &Command) -> bool {
     use Command::{Await, Describe, Outside, Promise, Read, Wait, WaitOn};
     !matches!(command, Describe(_) | Promise(_) | Read { .. } | Wait { .. } | WaitOn(_) | Await { .. } | Outside(_))

@@ -1,4 +1,4 @@
-//! A run and its twin side by side: both follow the run's playhead, and are compared as far as they have been lived.
+//! A run and its twin side by side: both follow the run's playhead and are compared as far as they have been played.
 
 use super::Lab;
 use super::change::Change;
@@ -7,23 +7,24 @@ use super::twin::Twin;
 use crate::sim::{EPOCH, Micros};
 use std::rc::Rc;
 
+/// The twin of a run, and the running comparison of the two.
 #[derive(Clone, Debug)]
 pub struct Pair {
     pub twin: Twin,
     heard: [Heard; 2],
-    /// How both went, and what only one of them has; `None` until both have been heard.
+    /// `None` until the facts of both runs have been processed for the first time.
     pub comparison: Option<Rc<Comparison>>,
-    /// The instant up to which they were compared.
+    /// The instant up to which the runs have been compared.
     until: Micros,
 }
 
 impl Pair {
-    /// `None` if the run has had nothing yet that the change is about.
+    /// Returns `None` if the change applies to no command of the run yet.
     pub fn new(run: &Lab, change: Change) -> Option<Pair> {
         Some(Pair { twin: Twin::new(run, change)?, heard: Default::default(), comparison: None, until: EPOCH })
     }
 
-    /// Lets the twin follow the run for at most `steps`; false once it is where the run is. If the run isn't the same any more, both begin again.
+    /// Advances the twin by at most `steps` steps. Returns false once it has caught up with the run. Starts over if the run has changed.
     pub fn follow(&mut self, run: &Lab, steps: usize) -> bool {
         if !self.twin.repeats(run)
             && let Some(anew) = Pair::new(run, self.twin.change.clone())
@@ -33,7 +34,7 @@ impl Pair {
         self.twin.follow(run, steps)
     }
 
-    /// Compares what both have lived since the last time, at most so many facts at once; false if that is nothing.
+    /// Processes at most `facts` new facts per run and updates the comparison. Returns false if there was nothing to do.
     pub fn compare(&mut self, run: &Lab, facts: usize) -> bool {
         if run.now() <= self.until || self.twin.lab.now() != run.now() || self.twin.stopped.is_some() {
             return false;
@@ -49,7 +50,7 @@ impl Pair {
         true
     }
 
-    /// What only one of them has, in the order of time.
+    /// The differences in chronological order.
     pub fn differences(&self) -> &[Difference] {
         self.comparison.as_ref().map_or(&[], |comparison| &comparison.differences)
     }

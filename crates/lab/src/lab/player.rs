@@ -1,29 +1,29 @@
-//! Plays a laboratory: turns real time into the cluster's, keeps the playhead, and gives commands from lines of text.
+//! Plays a [`Lab`]: converts real time to simulated time, advances the playhead, and applies commands given as text.
 
-use crate::world::error::{LineError, ScenarioError};
 use super::runner::{Runner, STEPS};
 use super::{Lab, is_whole};
 use crate::sim::{EPOCH, MILLISECOND, Micros, SECOND};
 use crate::world::apply::Refusal;
 use crate::world::command::Command;
+use crate::world::error::{LineError, ScenarioError};
 use crate::world::script::Script;
 use std::rc::Rc;
 
-/// How fast the cluster's time runs: millionths of real time. 1,000,000 is as fast as life, 1,000 a thousandth of it.
+/// Simulation speed in millionths of real time: 1,000,000 is real time, and 1,000 is a thousandth of it.
 pub type Rate = u64;
 
-/// As fast as life.
+/// The rate at which simulated time equals real time.
 pub const REAL_TIME: Rate = 1_000_000;
-/// The slowest and the fastest a person can choose.
+/// The slowest rate that the user can select.
 pub const SLOWEST: Rate = REAL_TIME / 1_000;
-/// The fastest.
+/// The fastest rate that the user can select.
 pub const FASTEST: Rate = REAL_TIME * 100;
-/// At most so much real time passes in one frame: what a hidden tab missed is not caught up.
+/// The maximum real time counted for one frame, so that a hidden tab does not catch up on the time it missed.
 pub const LONGEST_FRAME: Micros = SECOND / 10;
-/// At most so many steps are done in one frame, so that the page stays quick.
+/// The maximum number of simulation steps per frame, which keeps the page responsive.
 const FRAME_STEPS: usize = 20_000;
 
-/// The opening scene: one producer, and two groups that read its topic. Nothing is sent until the user sends it.
+/// The scenario that the lab starts with: one producer, and two groups that read its topic. After the setup, only the user sends records.
 pub const OPENING: &str = "\
 cluster brokers=3
 topic orders replicas=1,2,3/2,3,1/3,1,2/1,3,2 min.insync.replicas=2
@@ -39,37 +39,40 @@ produce p1 orders key=lime value=4 count=5
 wait 1s
 ";
 
-/// What a typed line asks for.
+/// The result of parsing text that the user entered.
 #[derive(Clone, Debug)]
 pub enum Typed {
     Nothing,
     Command(Command),
-    /// Another cluster, made by `cluster` and the lines below it.
+    /// A new cluster, created by a `cluster` command and the lines after it.
     Scene(Box<Player>),
 }
 
-/// A laboratory with a clock.
+/// A [`Lab`] with a playback clock.
 #[derive(Clone, Debug)]
 pub struct Player {
-    /// The laboratory.
     pub lab: Lab,
-    /// Whether time runs.
+    /// Whether simulated time advances.
     pub playing: bool,
-    /// The instant at which [`Player::frame`] waits, because the caption on the screen has not been read yet. Events at this instant still happen.
+    /// The instant at which [`Player::frame`] stops, to give the user time to read the current caption. Events at this instant still
+    /// happen.
     pub limit: Option<Micros>,
-    /// What is left of real time that has not become the cluster's yet, in millionths of a microsecond.
+    /// The remainder that has not been converted to simulated time yet, in millionths of a microsecond.
     carry: u64,
 }
 
 impl Player {
-    /// Runs a scenario; time goes on from where it ends. The commands before the first instant in it set the scene up.
+    /// Runs a scenario and starts playing from its end. The commands before the first timestamp are the setup.
+    ///
+    /// # Errors
+    /// Returns the number and the error of the first line that cannot be parsed or executed.
     pub fn open(scenario: &str) -> Result<Player, ScenarioError> {
         let script = Script::parse(scenario)?;
         let (player, ran) = Player::run(&script, STEPS);
         ran.map(|()| player)
     }
 
-    /// The same, with a player as far as the scenario can be run.
+    /// Runs a script for at most `steps` steps. On an error, the player holds the run up to that point.
     pub(super) fn run(script: &Script, steps: u64) -> (Player, Result<(), ScenarioError>) {
         let mut runner = Runner::new(Lab::new(), steps);
         let ran = runner.run(script);
@@ -80,17 +83,17 @@ impl Player {
         (Player { lab, playing: true, limit: None, carry: 0 }, ran)
     }
 
-    /// A player of a run that is there already; time stands still.
+    /// A paused player for an existing run.
     pub fn of(lab: Lab) -> Player {
         Player { lab, playing: false, limit: None, carry: 0 }
     }
 
-    /// Time since the world began.
+    /// The simulated time since the start of the run.
     pub fn elapsed(&self) -> Micros {
         self.lab.now() - EPOCH
     }
 
-    /// Lets `real` microseconds pass at `rate`; true when anything may have changed.
+    /// Advances by `real` microseconds of real time at `rate`. Returns true if anything may have changed.
     pub fn frame(&mut self, real: Micros, rate: Rate) -> bool {
         if !self.playing || real <= 0 {
             return false;
@@ -98,7 +101,7 @@ impl Player {
         let real = real.min(LONGEST_FRAME) as u64;
         let total = real * rate + self.carry;
         let (now, passed) = (self.lab.now(), (total / REAL_TIME) as Micros);
-        // Whole milliseconds, unless in slow motion: links hold the instant of each act, and are shorter so.
+        // Round to whole milliseconds except in slow motion: links store the time of each user action, and round times are shorter.
         let grain = if passed > 10 * MILLISECOND { MILLISECOND } else { 1 };
         let until = (now + passed) / grain * grain;
         self.carry = total - (until - now) as u64 * REAL_TIME;
@@ -106,20 +109,26 @@ impl Player {
         true
     }
 
-    /// Reads a line, wherever it was typed.
+    /// Parses a command line or a complete scenario, which is also run.
+    ///
+    /// # Errors
+    /// Fails if the text is malformed, has an invalid configuration, or is a scenario that cannot be run.
     pub fn read(line: &str) -> Result<Typed, LineError> {
         if is_whole(line) {
             return Player::open(line).map(|player| Typed::Scene(Box::new(player))).map_err(|error| error.cause);
         }
         let Some(command) = Command::parse_line(line).map_err(LineError::Unreadable)? else { return Ok(Typed::Nothing) };
         match command.config_error() {
-            // Kafka's own answer, ConfigException, doesn't say what is wrong.
+            // Validate here, because Kafka's own response, a ConfigException, does not say what is wrong.
             Some(error) => Err(LineError::Refused(Refusal::Config(error))),
             None => Ok(Typed::Command(command)),
         }
     }
 
-    /// Does what a line asks for.
+    /// Parses and executes a line. A complete scenario replaces the current run.
+    ///
+    /// # Errors
+    /// Fails as [`Player::parse_input`] does, or if the world rejects the command.
     pub fn line(&mut self, line: &str) -> Result<(), LineError> {
         match Player::read(line)? {
             Typed::Nothing => {}
@@ -129,21 +138,21 @@ impl Player {
         Ok(())
     }
 
-    /// Takes back the last act of the person.
+    /// Undoes the last user action.
     pub fn undo(&mut self) -> Option<Rc<Command>> {
-        // Nobody can take back what has happened to real clients.
+        // A followed run involves real clients, so it cannot be undone.
         if self.lab.is_followed() {
             return None;
         }
         self.lab.undo(self.opening())
     }
 
-    /// Whether there is something to take back.
+    /// Whether there is a user action to undo.
     pub fn can_undo(&self) -> bool {
         !self.lab.is_followed() && self.lab.acts(self.opening()).next().is_some_and(|(first, _)| first < self.lab.applied())
     }
 
-    /// The commands that made the scene.
+    /// How many leading commands are the setup.
     pub fn opening(&self) -> usize {
         self.lab.opening()
     }

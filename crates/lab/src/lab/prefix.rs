@@ -1,14 +1,14 @@
-//! Tells whether a run is still the one that somebody has seen.
+//! Detects whether a run still begins with the commands that were seen earlier.
 
 use super::Recorded;
 use crate::world::command::Command;
 use std::rc::Rc;
 
-/// The first commands of a run. Two are equal if they have the very same commands: a branch has others, even if they read the same.
+/// The first commands of a run, compared by identity: the commands of another branch differ even if their text is the same.
 #[derive(Clone, Debug)]
 pub struct Prefix {
     count: usize,
-    /// A command is recorded once, behind those before it. So the last one stands for all.
+    /// Each command is recorded once, after its predecessors, so the last command identifies the whole prefix.
     last: Option<Rc<Command>>,
 }
 
@@ -17,12 +17,12 @@ impl Prefix {
         Prefix { count: commands.len(), last: commands.last().map(|recorded| recorded.command.clone()) }
     }
 
-    /// How many commands it has.
+    /// The number of commands in the prefix.
     pub fn count(&self) -> usize {
         self.count
     }
 
-    /// Whether a run begins with it.
+    /// Whether `commands` begins with this prefix.
     pub fn begins(&self, commands: &[Recorded]) -> bool {
         commands.get(..self.count).is_some_and(|first| Prefix::of(first) == *self)
     }

@@ -1,4 +1,4 @@
-//! How a whole run went: what it promised, what broke that, and its account.
+//! Evaluates a whole run: which promises were kept or broken, and what the clients experienced.
 
 use super::why::Question;
 use super::{Lab, Recorded, Replay};
@@ -10,17 +10,18 @@ use crate::world::promise::Verdict;
 use crate::world::trace::Entry;
 use std::rc::Rc;
 
+/// The verdicts on a run's promises, and the report on its clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Review {
     /// Broken promises first.
     pub verdicts: Vec<Verdict>,
     pub report: Report,
-    /// Lines `on` that nothing has set off: what they were to do was not tested.
+    /// The `on` commands that never fired, so that their faults were not tested.
     pub in_vain: Vec<Rc<Command>>,
 }
 
 impl Review {
-    /// Without promises, those count that hold for every application.
+    /// If `promises` is empty, checks the default promises, which apply to every application.
     pub fn new(promises: &[Promise], account: &Account, world: &World) -> Review {
         let promises = if promises.is_empty() { &Promise::USUAL } else { promises };
         let report = account.report(world);
@@ -29,12 +30,12 @@ impl Review {
         Review { verdicts, report, in_vain: world.waits_in_vain().cloned().collect() }
     }
 
-    /// Whether every promise was kept, and every fault struck that was to strike.
+    /// Whether every promise was kept and every `on` command fired.
     pub fn is_passed(&self) -> bool {
         self.verdicts.iter().all(|verdict| verdict.is_kept) && self.in_vain.is_empty()
     }
 
-    /// What to ask "Why?" about, if a promise was broken between two worlds.
+    /// The "Why?" target that explains a promise broken between the worlds `before` and `end`.
     pub fn question(&self, promise: &Promise, [before, end]: [&World; 2]) -> Option<Question> {
         let new = |(partition, position): (&TopicPartition, _)| {
             (!before.ledger.fate(partition, position).lost).then(|| Question::Record(partition.clone(), position))
@@ -46,13 +47,13 @@ impl Review {
         }
     }
 
-    /// The broken promise whose worst moment is the first to show.
+    /// The first broken promise that has an instant to show.
     pub fn worst(&self) -> Option<&Verdict> {
         self.verdicts.iter().filter(|verdict| !verdict.is_kept).find(|verdict| verdict.at().is_some())
     }
 }
 
-/// What a run promises.
+/// The promises among the recorded commands.
 pub fn promises(commands: &[Recorded]) -> Vec<Promise> {
     let promise = |recorded: &Recorded| if let Command::Promise(promise) = &*recorded.command { Some(promise.clone()) } else { None };
     commands.iter().filter_map(promise).collect()
@@ -63,12 +64,12 @@ impl Lab {
         self.review_since(&World::new())
     }
 
-    /// How it went since an earlier world of this run.
+    /// Reviews the part of the run after the earlier world `before`.
     pub fn review_since(&self, before: &World) -> Review {
         Review::new(&promises(self.commands()), &self.account_since(before), &self.end())
     }
 
-    /// The account from an earlier world of this run to its end.
+    /// The [`Account`] from the earlier world `before` to the end of the run.
     pub fn account_since(&self, before: &World) -> Account {
         let mut account = Account::begin(before);
         let mut hear = |number: u64, entry: &Rc<Entry>| {
@@ -81,7 +82,7 @@ impl Lab {
         account
     }
 
-    /// Tells the first facts of the run once more, which a long one has forgotten. It runs its beginning again for that.
+    /// Replays the beginning of the run and passes the facts that a long recording has dropped to the callback.
     pub(super) fn remember(&self, mut hear: impl FnMut(u64, &Rc<Entry>)) {
         let mut at = Replay::default();
         while at.world.fact_count < self.run.forgotten && at.step(&self.run.commands) {

@@ -1,4 +1,4 @@
-//! What takes several commands: a rolling restart, a rack that is down for a while. Each command comes once the one before has its answer.
+//! Operations of several commands, such as a rolling restart or a rack outage. Each command is applied once the previous one has completed.
 
 use crate::kafka::config::{ConfigError, Configs};
 use crate::sim::{Micros, NodeId, SECOND};
@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::rc::Rc;
 
-/// How long a rack is down as a rule.
+/// The default duration of a rack outage.
 pub const OUTAGE: Micros = 120 * SECOND;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,23 +18,23 @@ enum Step {
     InSync,
 }
 
-/// Commands that are still to be given, in order.
+/// A queue of commands to be applied in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Routine {
     steps: VecDeque<Step>,
-    /// How long it has waited for replicas.
+    /// How long the routine has been waiting for replicas to catch up.
     waited: Micros,
 }
 
 impl Routine {
-    /// Takes a node down in good order and starts it with changed configurations; one that is down is only started.
+    /// Shuts a node down gracefully and starts it with changed configurations. A node that is already down is only started.
     pub fn restart(id: i32, configs: &Configs) -> Routine {
         let node = NodeName::Node(id);
         [Command::Stop { node: node.clone() }, Command::Start { node, configs: configs.clone() }].into()
     }
 
-    /// Restarts all brokers that run, one by one. The next one has to wait until every replica is back in its ISR. Controllers only restart
-    /// if there are new configurations for them to read.
+    /// Restarts all running brokers one by one, each after every replica is back in its ISR. Controllers are restarted only if `configs` is
+    /// not empty.
     pub fn rolling_restart(world: &World, configs: &Configs) -> Routine {
         let controllers = world.controllers.keys().filter(|_| !configs.is_empty());
         let running = controllers.chain(world.brokers.keys()).filter(|id| world.is_up(NodeId(**id)));
@@ -52,14 +52,14 @@ impl Routine {
         kills.chain(returns).collect()
     }
 
-    /// One after the other.
+    /// Appends the steps of `next` to this routine.
     #[must_use]
     pub fn then(mut self, next: Routine) -> Routine {
         self.steps.extend(next.steps);
         self
     }
 
-    /// What is wrong with the configuration of a client that it opens.
+    /// The first error in the configuration of a client that this routine opens.
     pub fn config_error(&self) -> Option<ConfigError> {
         self.steps.iter().find_map(|step| match step {
             Step::Give(command) => command.config_error(),
@@ -67,13 +67,13 @@ impl Routine {
         })
     }
 
-    /// The next command. What somebody else did in the meantime is left out.
+    /// The next command to apply. Skips starting or stopping a node that is already in that state.
     pub fn next(&mut self, world: &World) -> Option<Command> {
         loop {
             match self.steps.pop_front()? {
                 Step::InSync if is_under_replicated(world) => {
                     self.steps.push_front(Step::InSync);
-                    // Longer and longer, since a replica whose broker nobody starts never comes back.
+                    // Back off exponentially, because a replica never catches up if its broker is not restarted.
                     let duration = self.waited.max(SECOND);
                     self.waited += duration;
                     return Some(Command::Wait { duration });
@@ -98,10 +98,10 @@ impl<const N: usize> From<[Command; N]> for Routine {
     }
 }
 
-/// How many commands are listed.
+/// How many commands the `Display` output lists.
 const LISTED: usize = 6;
 
-/// The lines of its first commands.
+/// Lists the first commands of the routine.
 impl fmt::Display for Routine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let given = self.steps.iter().filter_map(|step| if let Step::Give(command) = step { Some(command) } else { None });
@@ -111,7 +111,7 @@ impl fmt::Display for Routine {
     }
 }
 
-/// Whether a node is already up that a command would start, or down that it would end.
+/// Whether the command would start a node that is already up, or stop or kill one that is already down.
 fn is_done(world: &World, command: &Command) -> bool {
     let is_up = |node: &NodeName| matches!(node, NodeName::Node(id) if world.is_up(NodeId(*id)));
     match command {

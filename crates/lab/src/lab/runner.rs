@@ -1,22 +1,22 @@
-//! Runs a scenario: gives each command at its instant, or when those before it have their answers.
+//! Runs a scenario: applies each command at its timestamp, or as soon as the previous commands have completed.
 
-use crate::world::error::{LineError, ScenarioError};
 use super::Lab;
 use crate::sim::Micros;
 use crate::world::World;
 use crate::world::apply::{CommandId, Refusal};
 use crate::world::command::{Command, When};
+use crate::world::error::{LineError, ScenarioError};
 use crate::world::script::Script;
 use crate::world::trace::Entry;
 use std::collections::VecDeque;
 
-/// The most steps a run takes by default: seconds of real time, in a browser too.
+/// The default step budget of a run. It takes seconds of real time, also in a browser.
 pub const STEPS: u64 = 10_000_000;
 
-/// What each record costs that a command sends, in steps. A short line can send many.
+/// The steps charged for each record that a command sends, because a short line can send many records.
 const RECORD: u64 = 100;
 
-/// What a scenario runs in: a world, or a lab that records one.
+/// The simulation that a scenario runs in: a [`World`], or a [`Lab`] that records one.
 pub trait Target {
     fn world(&self) -> &World;
     fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal>;
@@ -69,26 +69,28 @@ impl Target for Lab {
     }
 }
 
-/// Gives commands one after another, each when it is due.
+/// Applies commands one after another, each when it is due.
 #[derive(Clone, Debug)]
 pub struct Runner<T> {
     pub target: T,
-    /// In the order of the commands, as far as every one has come.
+    /// The output of each command, in order, up to the first command that has not completed.
     pub answers: Vec<Vec<String>>,
-    /// The commands without an answer yet.
+    /// The commands whose output has not been collected yet.
     waiting: VecDeque<CommandId>,
     steps: u64,
-    /// How much more it may do, in steps.
     left: u64,
 }
 
 impl<T: Target> Runner<T> {
-    /// A runner that stops after so many steps.
+    /// Creates a runner with a budget of `steps` steps.
     pub fn new(target: T, steps: u64) -> Runner<T> {
         Runner { target, answers: Vec::new(), waiting: VecDeque::new(), steps, left: steps }
     }
 
-    /// Runs a whole scenario. If it stops early, says at which line and why.
+    /// Runs a whole scenario.
+    ///
+    /// # Errors
+    /// Returns the line number and the reason if a command is rejected or the step budget runs out.
     pub fn run(&mut self, script: &Script) -> Result<(), ScenarioError> {
         let mut line = 1;
         for step in &script.steps {
@@ -97,12 +99,12 @@ impl<T: Target> Runner<T> {
             self.give(&step.command).map_err(|why| why.at(line))?;
         }
         self.run_until(script.end).map_err(|why| why.at(line))?;
-        // Only a run that ends at an instant can leave commands without an answer.
+        // Commands can still be pending here only if the scenario ends with a timestamp.
         self.answers.extend(self.waiting.drain(..).map(|id| self.target.take_answer(id).unwrap_or_default()));
         Ok(())
     }
 
-    /// Gives a command at once.
+    /// Applies a command immediately.
     pub fn give(&mut self, command: &Command) -> Result<(), LineError> {
         let records = match command {
             Command::Send { send, .. } | Command::Produce { send, .. } => send.count.unwrap_or(1),
@@ -113,7 +115,7 @@ impl<T: Target> Runner<T> {
         Ok(())
     }
 
-    /// Lets time run up to an instant or, without one, until every command has its answer. If the instant has passed, time stands still.
+    /// Simulates up to `when` or, if it is `None`, until every command has completed. Does not advance if `when` has already passed.
     pub fn run_until(&mut self, when: Option<When>) -> Result<(), LineError> {
         self.take_answers();
         if let Some(when) = when {
@@ -142,26 +144,26 @@ impl<T: Target> Runner<T> {
         if self.target.step() { Ok(()) } else { Err(LineError::NoAnswer { steps: self.steps }) }
     }
 
-    /// Takes the cost of a step or command off what is left, and `steps` more.
+    /// Charges the cost of one step or command, plus `steps`, to the budget.
     fn spend(&mut self, steps: u64) -> Result<(), LineError> {
-        // Each looks at all commands that wait for their answers.
+        // Each step or command scans all pending commands, so its cost grows with their number.
         let steps = steps + self.target.world().waiting().max(1) as u64;
         self.left = self.left.checked_sub(steps).ok_or(LineError::NoAnswer { steps: self.steps })?;
         Ok(())
     }
 }
 
-/// The outcome of a scenario.
+/// The result of running a scenario.
 #[derive(Clone, Debug)]
 pub struct Outcome {
     /// The scenario, up to the first line that cannot be parsed.
     pub script: Option<Script>,
-    /// One for each command that was done.
+    /// The output of each executed command.
     pub answers: Vec<Vec<String>>,
     pub facts: Vec<Entry>,
     /// The world at the end.
     pub world: World,
-    /// The line where it stopped and why; `None` if it ran to its end.
+    /// The line at which the run stopped, and why. `None` if it ran to the end.
     pub stopped: Option<ScenarioError>,
 }
 
@@ -170,7 +172,7 @@ pub fn run(text: &str) -> Outcome {
     run_within(STEPS, text)
 }
 
-/// The same, with a limit other than [`STEPS`].
+/// Like [`run`], but with a budget of `steps` instead of [`DEFAULT_STEP_BUDGET`].
 pub fn run_within(steps: u64, text: &str) -> Outcome {
     let mut unreadable = None;
     let script = Script::parse(text).or_else(|error| {

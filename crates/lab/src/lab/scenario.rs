@@ -1,10 +1,10 @@
-//! Prints a run as a scenario that gives the same world when it is opened.
+//! Prints a run as a scenario that reproduces the same world.
 
 use super::{Lab, Recorded};
 use crate::world::command::Command;
 use std::fmt::Write;
 
-/// The scenario of recorded commands. The first ones stand without their instants, since each began [in turn](Lab::in_turn).
+/// Prints recorded commands as a scenario. The first `in_turn` commands get no timestamp; see [`Lab::sequential_len`].
 pub fn scenario_of(commands: &[Recorded], in_turn: usize) -> String {
     let mut text = String::new();
     for (index, Recorded { when, command, .. }) in commands.iter().enumerate() {
@@ -14,12 +14,12 @@ pub fn scenario_of(commands: &[Recorded], in_turn: usize) -> String {
     text
 }
 
-/// Writes a title over a scenario, where `Script::title` finds it.
+/// Prepends a title comment to a scenario, where `Script::title` finds it.
 pub fn titled(title: &str, scenario: String) -> String {
     if title.is_empty() { scenario } else { format!("# {title}\n{scenario}") }
 }
 
-/// Whether a text makes a cluster of its own, or goes on with a stored one, before it does anything else.
+/// Whether the first command of a text creates a cluster or loads a stored world.
 pub fn is_whole(text: &str) -> bool {
     let first = text.lines().map(Command::parse_line).find(|line| !matches!(line, Ok(None)));
     matches!(first, Some(Ok(Some(Command::Cluster(_) | Command::World(_)))))

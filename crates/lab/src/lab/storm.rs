@@ -1,17 +1,18 @@
-//! Storms: random commands and faults under a checker that runs after every step; then the faults end, and the cluster must recover.
+//! Storms: injects random commands and faults while checking invariants after every step, then ends the faults and checks that the cluster
+//! recovers.
 //!
 //! This is part of the library so that `kafka-playground storm` can run storms longer than a test should take.
 
-use crate::kafka::protocol::Api;
 use crate::kafka::fault::errors_of;
-use crate::sim::rng::Rng;
+use crate::kafka::protocol::Api;
 use crate::sim::SECOND;
+use crate::sim::rng::Rng;
 use crate::world::World;
 use crate::world::check::Checker;
 use crate::world::command::Command;
 use crate::world::grammar::occurrences;
 
-/// Steps with faults, by default.
+/// The default number of steps during which faults are injected.
 pub const STEPS: u64 = 8_000;
 
 /// A world under random faults.
@@ -19,7 +20,7 @@ pub struct Storm {
     pub world: World,
     pub checker: Checker,
     rng: Rng,
-    /// Chooses what waits, and for what.
+    /// A separate random stream for generating `on` commands.
     later: Rng,
     /// Every command so far, as a scenario that replays the storm.
     pub script: String,
@@ -33,10 +34,10 @@ pub struct Storm {
 }
 
 impl Storm {
-    /// Builds the cluster of a seed, with clients at work and no faults yet.
+    /// Builds the cluster for a seed, with active clients and no faults yet.
     ///
     /// # Errors
-    /// A refused line of the set-up, which no seed should have.
+    /// Fails if a setup command fails, which should not happen for any seed.
     pub fn new(seed: u64) -> Result<Storm, String> {
         let mut rng = Rng::stream(seed, "storm");
         let brokers = 3 + rng.below(3) as i32;
@@ -94,10 +95,10 @@ impl Storm {
         Ok(storm)
     }
 
-    /// Applies a command and waits for its answer. Commands that the world refuses are left out.
+    /// Applies a command and simulates until it completes. Commands that the world rejects are skipped.
     ///
     /// # Errors
-    /// A broken invariant, or a command that got no answer.
+    /// Fails if the line cannot be parsed, an invariant is violated, or the command does not complete.
     pub fn command(&mut self, line: &str) -> Result<(), String> {
         let command = Command::parse_line(line).map_err(|e| format!("{line}: {e}"))?.ok_or("no command")?;
         let Ok(id) = self.world.apply(&command) else { return Ok(()) };
@@ -147,7 +148,7 @@ impl Storm {
         if self.zookeeper { vec!["zk".into()] } else { self.voters().map(|id| id.to_string()).collect() }
     }
 
-    /// A random fault, or a command that a user may give meanwhile. The world may refuse it.
+    /// A random fault or other user command. The world may reject it.
     pub fn fault(&mut self) -> String {
         let (a, b) = (self.node(), self.node());
         match self.below(27) {
@@ -208,7 +209,7 @@ impl Storm {
                 3 => "commit tx".into(),
                 4 => "abort tx".into(),
                 5 => "offsets tx c1".into(),
-                // A producer that has failed for good can only be replaced.
+                // A producer with a fatal error can only be replaced.
                 6 => "kill tx".into(),
                 7 => TRANSACTIONAL.into(),
                 _ => format!("send tx t value=x count={}", 1 + self.below(4)),
@@ -216,7 +217,7 @@ impl Storm {
         }
     }
 
-    /// A line that lets a fault wait for a request or a fact, or that does something to a request.
+    /// A random `on` command that injects `fault` when a request or fact occurs, or that fails, drops or delays a request.
     fn later(&mut self, fault: &str) -> Option<String> {
         let rng = &mut self.later;
         let all: Vec<&str> = occurrences().collect();
@@ -240,7 +241,7 @@ impl Storm {
     /// Injects faults one after another while clients keep sending.
     ///
     /// # Errors
-    /// A broken invariant.
+    /// Fails if an invariant is violated.
     pub fn inject_faults(&mut self, steps: u64) -> Result<(), String> {
         while self.world.step < steps {
             let fault = self.fault();
@@ -262,7 +263,7 @@ impl Storm {
     /// Ends every fault, gives the cluster time to recover, and checks that it has.
     ///
     /// # Errors
-    /// What has not recovered.
+    /// Describes the part of the cluster that has not recovered.
     pub fn settle(&mut self) -> Result<(), String> {
         self.command("on off")?;
         self.command("heal")?;
@@ -297,7 +298,7 @@ impl Storm {
         for node in &nodes {
             self.command(&format!("start {node}"))?;
         }
-        // The last replica in the ISR that returned with an empty disk isn't elected before another broker is unfenced.
+        // A last ISR member that came back with an empty disk is not elected until another broker is unfenced.
         for line in ["stop 1", "start 1", "wait 60s"] {
             self.command(line)?;
         }
@@ -311,22 +312,22 @@ impl Storm {
     }
 }
 
-/// A producer that doesn't wait long for its coordinator.
+/// Opens a transactional producer with short timeouts.
 const TRANSACTIONAL: &str = "producer tx transactional.id=tx transaction.timeout.ms=5000 max.block.ms=5000";
 
-/// The outcome of a storm.
+/// Statistics of a storm that passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// Steps done, each of them checked.
+    /// The number of steps executed and checked.
     pub steps: u64,
-    /// Acknowledged records that had to survive, and did.
+    /// The number of acknowledged records that were required to survive, and did.
     pub promised: usize,
 }
 
 /// Runs the storm of one seed, with `steps` steps of faults, until the cluster has recovered.
 ///
 /// # Errors
-/// What went wrong, with the scenario that replays it.
+/// Describes the failure, followed by the scenario that reproduces it.
 pub fn run(seed: u64, steps: u64) -> Result<Outcome, String> {
     let mut storm = Storm::new(seed)?;
     if let Err(why) = storm.inject_faults(steps).and_then(|()| storm.settle()) {
@@ -335,7 +336,7 @@ pub fn run(seed: u64, steps: u64) -> Result<Outcome, String> {
     Ok(Outcome { steps: storm.world.step, promised: storm.checker.promised() })
 }
 
-/// The configuration of a member: of the consumer protocol, or of the classic one with a short session.
+/// The configuration of a group member: the consumer protocol, or the classic protocol with a short session timeout.
 fn protocol(number: u64) -> &'static str {
     if number % 3 == 1 { "group.protocol=consumer" } else { "session.timeout.ms=6000 heartbeat.interval.ms=1000" }
 }

@@ -1,4 +1,4 @@
-//! The same run once more with one thing changed. It follows the playhead of the run that it repeats, and is a recording of its own.
+//! Repeats a run with one change. The twin has its own recording and follows the playhead of the original run.
 
 use super::change::Change;
 use super::comparison::{Comparison, Heard};
@@ -9,43 +9,44 @@ use crate::world::apply::CommandId;
 use crate::world::command::Command;
 use std::rc::Rc;
 
-/// The most steps of a twin: a few seconds of real time in a browser.
+/// The step budget of a twin: a few seconds of real time in a browser.
 const MOST_STEPS: u64 = 4_000_000;
 
-/// Why a run can't be repeated to its end.
+/// Why a twin cannot repeat the run to its end.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Stopped {
-    /// The brokers' version doesn't know the protocol.
+    /// The brokers' version does not support the group protocol.
     Unknown,
-    /// The command isn't possible as it was changed.
+    /// The changed command is invalid or was rejected.
     Refused(Rc<Command>),
-    /// Programs outside of the simulation took part, and nobody knows what they would have done.
+    /// External clients took part in the run, and their behavior after the change cannot be simulated.
     Outside,
-    /// It would take too long.
+    /// The twin exceeded its step budget.
     TooLong,
 }
 
+/// A repetition of a run with one [`Change`].
 #[derive(Clone, Debug)]
 pub struct Twin {
     pub change: Change,
-    /// Until the first command that differs it is the run itself.
+    /// The twin's recording. It equals the original run up to the first changed command.
     pub lab: Lab,
     pub stopped: Option<Stopped>,
-    /// The commands that differ, by their numbers in the run and here.
+    /// The ids of the changed commands, in the original run and in the twin.
     pub changed: [Vec<u64>; 2],
-    /// The first command that the change is about, by its index.
+    /// The index of the first command that the change affects.
     first: usize,
-    /// The run's commands that were given.
+    /// The commands of the original run that the twin has processed.
     given: Prefix,
-    /// A command of the set-up without its answer: the next one began with that.
+    /// A setup command that must complete before the next command is applied.
     awaited: Option<CommandId>,
-    /// The set-up took longer here than in the run.
+    /// Whether the setup took longer in the twin than in the original run.
     is_late: bool,
     steps: u64,
 }
 
 impl Twin {
-    /// Begins just before the first command that differs. `None` if the run has had no such command yet.
+    /// Starts a twin just before the first changed command. Returns `None` if the run has not applied such a command yet.
     pub fn new(run: &Lab, change: Change) -> Option<Twin> {
         let first = change.first(&run.commands()[..run.applied()])?;
         let knows = run.world().created.as_ref().is_some_and(|cluster| cluster.profile.has_consumer_protocol());
@@ -58,29 +59,30 @@ impl Twin {
         Some(Twin { change, lab, stopped, changed: Default::default(), first, given, awaited: None, is_late: false, steps: 0 })
     }
 
-    /// The whole of it at once, up to the run's playhead.
+    /// Creates a twin and simulates it all the way to the run's playhead.
     pub fn whole(run: &Lab, change: Change) -> Option<Twin> {
         let mut twin = Twin::new(run, change)?;
         while twin.follow(run, usize::MAX) {}
         Some(twin)
     }
 
-    /// Compares it with the run, up to the playheads of both.
+    /// Compares the twin with the run, each up to its playhead.
     pub fn compare(&self, run: &Lab) -> Comparison {
         Comparison::new([&Heard::of(run), &Heard::of(&self.lab)], &self.changed)
     }
 
-    /// Whether it was given all commands that the run has had.
+    /// Whether the twin has processed every command that the run has applied.
     pub fn has_all(&self, run: &Lab) -> bool {
         self.repeats(run) && self.given.count() >= run.applied()
     }
 
-    /// Whether it has come to the run's playhead.
+    /// Whether the twin has reached `now` without stopping.
     pub fn is_at(&self, now: Micros) -> bool {
         self.stopped.is_none() && self.lab.now() >= now
     }
 
-    /// Follows the run for at most `steps`, from the beginning if the run isn't the same any more. False if there is nothing left to do.
+    /// Advances towards the run's playhead by at most `steps` steps, starting over if the run has changed. Returns false if there was
+    /// nothing to do.
     pub fn follow(&mut self, run: &Lab, steps: usize) -> bool {
         if !self.repeats(run) {
             match Twin::new(run, self.change.clone()) {
@@ -104,7 +106,7 @@ impl Twin {
             let next = run.commands().get(self.given.count()).filter(|_| self.given.count() < run.applied() && self.awaited.is_none());
             match next {
                 Some(recorded) if !self.lab.world().is_due_before(recorded.when) => self.give(run, recorded),
-                // What is due at the playhead itself may still have to wait for a command.
+                // An event due exactly at the playhead may still have to come after a command.
                 None if self.lab.world().next_at().is_none_or(|next| next >= now) => {
                     self.lab.idle_to(now);
                     break;
@@ -120,7 +122,8 @@ impl Twin {
         is_changed
     }
 
-    /// Whether the brokers of a new ZooKeeper cluster know each other. `cluster` answers seconds later, and the run's commands would pile up.
+    /// Whether all brokers of a new ZooKeeper cluster know each other. `cluster` completes only seconds later, and waiting for it would
+    /// delay the run's commands.
     fn has_just_started(&self) -> bool {
         let world = self.lab.world();
         self.given.count() == 1
@@ -128,13 +131,13 @@ impl Twin {
             && world.brokers.values().all(|broker| broker.image.brokers.len() == world.brokers.len())
     }
 
-    /// Whether the commands given so far are still those of the run.
+    /// Whether the commands processed so far still match the run.
     pub(super) fn repeats(&self, run: &Lab) -> bool {
         let is_in_time = || run.commands().get(self.given.count()).is_none_or(|next| next.when.at >= self.lab.end_at());
         self.given.begins(run.commands()) && (self.is_late || self.awaited.is_some() || is_in_time())
     }
 
-    /// Gives the run's next command.
+    /// Applies the run's next command, with the change if it is affected.
     fn give(&mut self, run: &Lab, recorded: &Recorded) {
         let (command, index) = (&recorded.command, self.given.count());
         let sets_up = index < run.opening();
@@ -147,7 +150,7 @@ impl Twin {
         } else if let Ok(Some(same)) = &other
             && Rc::ptr_eq(same, command)
         {
-            // What isn't possible here does nothing: a broker that was never stopped can't be started.
+            // Ignore a command that is impossible in the twin, such as starting a broker that was never stopped.
             self.awaited = self.lab.apply(command).ok();
         } else {
             self.changed[0].push(recorded.id.0);
@@ -163,12 +166,12 @@ impl Twin {
                 Err(_) => self.stopped = Some(Stopped::Refused(command.clone())),
             }
         }
-        // What clients do isn't waited for: the run's instants count.
+        // Do not wait for client commands to complete: the run's timestamps decide when the next command is applied.
         let makes_cluster = matches!(**command, Command::Cluster(_) | Command::Broker { .. } | Command::Topic { .. });
         self.given = Prefix::of(&run.commands()[..=index]);
         self.awaited = self.awaited.filter(|_| makes_cluster && self.given.count() < run.opening());
         if sets_up {
-            // Nobody did it in the run, so nobody does it here.
+            // The command is setup in the run, so it must not count as a user action in the twin.
             self.lab.prepared(self.lab.commands().len());
         }
     }

@@ -1,5 +1,5 @@
-//! "What if": what a failure would do to each client. A fork of the run goes on with its own traffic until the cluster has healed, and an
-//! account tells how that went.
+//! "What if": the effect of a broker failure on each client. A fork of the run continues with its traffic until the cluster has recovered,
+//! and an [`Account`] measures the impact.
 
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
 use crate::world::World;
@@ -9,10 +9,11 @@ use std::rc::Rc;
 
 /// With this many brokers or more, only pairs that share a partition are examined.
 pub const MANY_BROKERS: usize = 13;
-/// How long a fork goes on at most after the brokers have come back, and if they never do. Producers give up after two minutes.
+/// The maximum time that a fork runs after the brokers have come back.
 const AFTERWARDS: Micros = 90 * SECOND;
+/// How long a fork runs if the brokers never come back. Producers give up after two minutes.
 const FOR_GOOD: Micros = 150 * SECOND;
-/// Who has waited for longer than this is still affected.
+/// The cluster counts as recovered only after no client has had to wait for this long.
 const CALM: Micros = 2 * SECOND;
 
 /// How brokers fail.
@@ -21,11 +22,11 @@ pub enum FailureMode {
     /// The process dies; everything written is kept, because the host stays up.
     #[default]
     Crash,
-    /// The host falls silent, and everything that was not flushed is lost.
+    /// The host stops responding, and all data that was not flushed is lost.
     PowerLoss,
     /// Everything on the disk is lost.
     DiskLoss,
-    /// The brokers run, and reach only one another.
+    /// The brokers keep running, but can reach only one another.
     CutOff,
 }
 
@@ -33,7 +34,7 @@ pub enum FailureMode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Failure {
     pub mode: FailureMode,
-    /// How long it lasts; `None` if it never ends.
+    /// How long the failure lasts, or `None` if it is permanent.
     pub lasts: Option<Micros>,
 }
 
@@ -44,12 +45,12 @@ impl Default for Failure {
 }
 
 impl Failure {
-    /// Whether it can happen to a broker: one that doesn't run can still lose its disk.
+    /// Whether the failure can affect a broker. A broker that is down can only lose its disk.
     fn can_hit(self, world: &World, broker: i32) -> bool {
         self.mode == FailureMode::DiskLoss || world.is_up(NodeId(broker))
     }
 
-    /// The commands that make it happen to these brokers at this instant. When it ends, brokers that were down before start as well.
+    /// The commands that inject this failure into the brokers now. When the failure ends, brokers that were already down are started too.
     pub fn commands(self, world: &World, brokers: &[i32]) -> Vec<Command> {
         let node = |broker: i32| NodeName::Node(broker);
         let hit: Vec<i32> = brokers.iter().copied().filter(|broker| self.can_hit(world, *broker)).collect();
@@ -76,15 +77,15 @@ impl Failure {
     }
 }
 
-/// What a failure did in its fork.
+/// The impact of a failure, measured in a fork.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     pub report: Report,
-    /// Whether the cluster had healed in the end; otherwise this is how it was when the fork ended.
+    /// Whether the cluster recovered. If not, `report` describes the state when the fork timed out.
     pub healed: bool,
 }
 
-/// Brokers that fail together.
+/// A row of the "What if" table: a set of brokers that fail together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     /// The rack, if the brokers are a whole rack.
@@ -96,7 +97,7 @@ pub struct Row {
 }
 
 impl Row {
-    /// Whether it is two brokers that have nothing but their failure in common.
+    /// Whether the row is a pair of brokers, as opposed to a single broker or a whole rack.
     pub fn is_pair(&self) -> bool {
         self.rack.is_none() && self.brokers.len() > 1
     }
@@ -109,22 +110,22 @@ pub struct Table {
     /// Single brokers, then racks of several brokers, then pairs.
     pub rows: Vec<Row>,
     base: Rc<World>,
-    /// The fork of a row.
+    /// The fork being simulated, with the index of its row.
     fork: Option<(usize, Fork)>,
 }
 
-/// A copy of the run in which a failure has just begun.
+/// A copy of the world into which a failure has been injected.
 #[derive(Clone, Debug)]
 pub struct Fork {
     pub world: World,
     account: Account,
-    /// When the brokers are back.
+    /// When the failure ends, or `None` if it is permanent.
     back_at: Option<Micros>,
     ends_at: Micros,
     looked_at: Micros,
 }
 
-/// Tells an account what has just happened.
+/// Drains the world's new facts into the account.
 fn hear(account: &mut Account, world: &mut World) {
     let facts = world.drain_facts();
     account.hear_latest(world, &facts);
@@ -143,7 +144,7 @@ impl Fork {
         Fork { world, account, back_at, ends_at, looked_at: base.now }
     }
 
-    /// Goes on for at most so many steps. Returns the outcome when there is one.
+    /// Simulates at most `steps` steps. Returns the impact once the cluster has recovered or the fork has timed out.
     pub fn advance(&mut self, steps: usize) -> Option<Outcome> {
         for _ in 0..steps {
             let look_at = (self.looked_at + SECOND).min(self.ends_at);
@@ -160,11 +161,13 @@ impl Fork {
         None
     }
 
-    /// Whether everybody is back, every replica is in sync, and nobody has been waiting.
+    /// Whether all brokers are back, every replica is in sync, and no client has had to wait recently.
     fn is_settled(&self) -> bool {
         let world = &self.world;
         // The table only fails brokers, so a controller that is down was down before.
-        self.back_at.is_some_and(|at| at < world.now) && world.has_healed(world.unavailable_controllers()) && !self.account.has_waited_since(world.now - CALM)
+        self.back_at.is_some_and(|at| at < world.now)
+            && world.has_healed(world.unavailable_controllers())
+            && !self.account.has_waited_since(world.now - CALM)
     }
 }
 
@@ -203,16 +206,16 @@ impl Table {
         Table { failure, rows, base, fork: None }
     }
 
-    /// The instant that the table is about.
+    /// The instant at which the failures begin.
     pub fn at(&self) -> Micros {
         self.base.now
     }
 
-    /// Advances the fork of the first of these rows that has no outcome yet by at most `steps`; false if there is nothing left to do.
+    /// Simulates at most `steps` steps for the first row in `wanted` that has no outcome yet. Returns false if there is no such row.
     pub fn advance(&mut self, wanted: impl IntoIterator<Item = usize>, steps: usize) -> bool {
         let is_open = |at: &usize| self.rows.get(*at).is_some_and(|row| row.outcome.is_none());
         let Some(at) = wanted.into_iter().find(is_open) else { return false };
-        // Another row is wanted first now.
+        // Start a new fork if a different row now has priority.
         if self.fork.as_ref().is_none_or(|(of, _)| *of != at) {
             self.fork = Some((at, Fork::new(&self.base, self.failure, &self.rows[at].brokers)));
         }
@@ -225,7 +228,7 @@ impl Table {
         true
     }
 
-    /// The commands that make a row happen.
+    /// The commands that inject the failure of a row.
     pub fn commands(&self, row: usize) -> Vec<Command> {
         self.rows.get(row).map(|row| self.failure.commands(&self.base, &row.brokers)).unwrap_or_default()
     }

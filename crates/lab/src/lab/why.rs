@@ -2,12 +2,12 @@
 
 mod question;
 
-use crate::kafka::protocol::Api;
 use super::facts::Facts;
 use super::group_protocol::is_client;
 use super::{Lab, Recorded};
 use crate::kafka::errors::{ErrorCode, Exception};
 use crate::kafka::fact::{Fact, ShareChange, Subject};
+use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition};
 use crate::kafka::timer::Timer;
 use crate::kafka::zookeeper::ZOOKEEPER;
@@ -20,27 +20,27 @@ pub use question::Question;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The most moments in a chain; a longer one loses its middle.
+/// The maximum number of steps in a cause chain. A longer chain is shortened in the middle.
 const MAX_MOMENTS: usize = 10;
 const KEPT_START: usize = 2;
-/// Of so many partitions it is told why a client gets no ack.
+/// The maximum number of partitions for which a missing ack is explained.
 const MOST_PARTITIONS: usize = 4;
-/// The most facts examined for one chain.
+/// The maximum number of facts examined for one chain.
 const MAX_FACTS: usize = 200;
 
-/// One link of a chain.
+/// One step in a cause chain.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CauseStep {
     pub at: Micros,
     pub what: What,
-    /// The `acks` that the producer had, if it sent a record or got an ack.
+    /// The producer's `acks` setting, if this step is a send or an ack.
     pub acks: Option<Rc<str>>,
-    /// Replicas that were in the cluster when the last leader was elected in an unclean election. What their logs hold didn't count.
+    /// The other replicas that were unfenced when an unclean election chose the last known leader. The election ignored their logs.
     pub passed_over: Vec<i32>,
 }
 
 impl CauseStep {
-    /// A command of the run.
+    /// The step for a recorded command.
     pub fn given(lab: &Lab, recorded: &Recorded) -> CauseStep {
         let acks = sender(&recorded.command).map(|producer| acks(lab, producer, recorded.step));
         let what = match &*recorded.command {
@@ -54,7 +54,7 @@ impl CauseStep {
         matches!((&self.what, &other.what), (What::Fact(one), What::Fact(other)) if one.node == other.node && one.fact == other.fact)
     }
 
-    /// The node where it happened, or that the command was for.
+    /// The node on which the step happened, or which the command targets.
     pub fn node(&self, world: &World) -> Option<NodeId> {
         let named = |name: &NodeName| match name {
             NodeName::Node(id) => Some(NodeId(*id)),
@@ -85,35 +85,36 @@ impl CauseStep {
     }
 }
 
+/// The command, timer or fact that a [`CauseStep`] shows.
 #[derive(Clone, Debug, PartialEq)]
 pub enum What {
     Command(Rc<Command>),
-    /// What this client outside of the simulation did.
+    /// An input from the external client with this name.
     Outside(Rc<str>, Outside),
-    /// A node's timer expired for no other reason than time.
+    /// A node's timer expired, with no cause other than the passage of time.
     Timer(NodeId, Timer),
     Fact(Rc<Entry>),
 }
 
-/// Sorts moments: by step, then by the command given after that step, then by [`Order`].
+/// Orders a chain by simulation step, then by the command applied after that step, then by [`Order`].
 type SortKey = (u64, u64, Order);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Order {
     Command,
-    /// Before the fact with this number, which the timer led to.
+    /// A timer, which sorts before the fact that it caused. Holds that fact's number.
     Timer(u64),
-    /// The controller reports a decision about a broker after its consequences for partitions, but the decision reads better first.
+    /// The controller emits a decision about a broker after its effects on partitions, but the chain shows the decision first.
     Decision(u64),
     Fact(u64),
 }
 
-/// The chain that led to something, oldest moment first.
+/// The cause chain of a target, oldest step first.
 pub fn why(lab: &Lab, question: &Question) -> Vec<CauseStep> {
     why_all(lab, std::slice::from_ref(question))
 }
 
-/// One chain that answers several questions.
+/// A single cause chain that explains several targets.
 pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
     let search = Search { lab, facts: lab.facts() };
     let asked: Vec<Found> = questions.iter().flat_map(|question| search.answers(&question.clone().settled(lab.world()))).collect();
@@ -162,7 +163,7 @@ pub fn why_all(lab: &Lab, questions: &[Question]) -> Vec<CauseStep> {
     }
     let mut moments: Vec<CauseStep> = Vec::new();
     for moment in shown.into_values() {
-        // A producer that tries again is refused again.
+        // Drop duplicates, such as the rejections of a producer's retries.
         if !moments.iter().any(|earlier| earlier.says_the_same(&moment)) {
             moments.push(moment);
         }
@@ -181,25 +182,25 @@ fn sort_key(entry: &Entry, order: Order) -> SortKey {
     (entry.step, command, order)
 }
 
-/// Whether something happens by a command after it was given. Then it stands in the chain where that happens.
+/// Whether a command takes effect later than it is applied. The chain shows such a command at the time when it takes effect.
 fn is_for_later(command: &Command) -> bool {
     matches!(command, Command::After { .. } | Command::On { .. })
 }
 
-/// When an acknowledged record was lost: when a leader without it took over, or when a deposed one appended it.
+/// When an acknowledged record was lost: when a leader without the record took over, or when a deposed leader appended it.
 pub fn lost_at(lab: &Lab, partition: &TopicPartition, position: OffsetAndEpoch) -> Option<Micros> {
     let search = Search { lab, facts: lab.facts() };
     let (number, appended) = search.appended(partition, position)?;
     search.loss(number, partition, position).map(|(_, entry)| entry.at.max(appended.at))
 }
 
-/// The beginning of a chain.
+/// The root cause of a chain.
 enum Root {
     Command(u64),
     Timer(Timer),
 }
 
-/// Whether a fact adds something to the facts around it.
+/// Whether a fact adds information that the surrounding facts do not already imply.
 pub(super) fn explains(fact: &Fact) -> bool {
     !matches!(
         fact,
@@ -215,7 +216,7 @@ pub(super) fn explains(fact: &Fact) -> bool {
     )
 }
 
-/// Whether a fact can change what is told of the record at an offset.
+/// Whether a fact can change the explanation for the record at `offset`.
 fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
     match fact {
         Fact::Appended { .. }
@@ -230,7 +231,7 @@ fn changes_record(fact: &Fact, of: &TopicPartition, offset: i64) -> bool {
     }
 }
 
-/// The `acks` that a producer had at a step; it may have been opened again since.
+/// The `acks` setting of a producer at `step`. The producer may have been reopened with another setting since.
 fn acks(lab: &Lab, name: &str, step: u64) -> Rc<str> {
     let configs = lab.commands().iter().rev().skip_while(|recorded| recorded.step > step).find_map(|recorded| match &*recorded.command {
         Command::Producer { producer, configs } if **producer == *name => Some(configs),
@@ -240,7 +241,7 @@ fn acks(lab: &Lab, name: &str, step: u64) -> Rc<str> {
     acks.filter(|acks| **acks != *"-1").unwrap_or_else(|| "all".into())
 }
 
-/// The client that has, or had, this connection.
+/// The name of the external client that opened the connection of `input`.
 fn client(lab: &Lab, input: &Outside) -> Rc<str> {
     let (Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection }) = input;
     let opened = lab.commands().iter().find_map(|recorded| match &*recorded.command {
@@ -250,7 +251,7 @@ fn client(lab: &Lab, input: &Outside) -> Rc<str> {
     opened.unwrap_or_default()
 }
 
-/// The producer that a command makes send.
+/// The producer, if the command sends records.
 fn sender(command: &Command) -> Option<&Rc<str>> {
     match command {
         Command::Send { producer, .. } | Command::Produce { producer, .. } | Command::Rate { producer, .. } => Some(producer),
@@ -258,7 +259,7 @@ fn sender(command: &Command) -> Option<&Rc<str>> {
     }
 }
 
-/// Whether a fact about a broker changes partitions too.
+/// Whether a fact about a broker also changes partitions.
 fn moves_leaders(fact: &Fact) -> bool {
     matches!(
         fact,
@@ -274,14 +275,14 @@ fn moves_leaders(fact: &Fact) -> bool {
 /// A fact with its number.
 type Found<'a> = (u64, &'a Rc<Entry>);
 
-/// Looks through what has happened for what led to something.
+/// Searches a run's facts for causes.
 struct Search<'a> {
     lab: &'a Lab,
     facts: Facts<'a>,
 }
 
 impl<'a> Search<'a> {
-    /// The facts before a number, latest first.
+    /// The facts before fact `number`, newest first.
     fn before(&self, number: u64) -> impl Iterator<Item = Found<'a>> {
         self.facts.range(0..number).rev()
     }
@@ -290,12 +291,12 @@ impl<'a> Search<'a> {
         self.before(before).find(|(_, entry)| is_it(entry))
     }
 
-    /// The latest such fact about a partition.
+    /// The latest matching fact about a partition.
     fn latest_of(&self, partition: &TopicPartition, before: u64, is_it: impl Fn(&Fact) -> bool) -> Option<Found<'a>> {
         self.latest(before, |e| e.fact.partition() == Some(partition) && is_it(&e.fact))
     }
 
-    /// The first such fact about a partition, from a number on.
+    /// The first matching fact about a partition, starting at fact number `from`.
     fn next_of(&self, partition: &TopicPartition, from: u64, is_it: impl Fn(&Entry) -> bool) -> Option<Found<'a>> {
         self.facts.since(from).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(e))
     }
@@ -319,7 +320,7 @@ impl<'a> Search<'a> {
                 | Fact::LinkSlowed { .. }
                 | Fact::LinkHealed { .. }
         );
-        // `on` says which requests it is for, and the fact which one it was.
+        // An `on` command only describes the matching requests, so the fact is needed to say which request was hit.
         let is_named = || match entry.origin {
             Origin::Command(id) => !self.command(id).is_some_and(|given| is_for_later(&given.command)),
             Origin::Fact(_) => true,
@@ -328,12 +329,12 @@ impl<'a> Search<'a> {
             || matches!(entry.fact, Fact::RecordSent { .. }) && entry.cause != Cause::Stream
     }
 
-    /// A command of the run, by its number.
+    /// The recorded command with this id.
     fn command(&self, id: u64) -> Option<&'a Recorded> {
         self.lab.command(id)
     }
 
-    /// The facts that answer a question; the chain consists of these and their causes.
+    /// The facts that directly explain a target. The chain consists of these facts and their causes.
     fn answers(&self, question: &Question) -> Vec<Found<'a>> {
         match question {
             Question::Fact(number) => self.facts.range(*number..number + 1).collect(),
@@ -345,14 +346,14 @@ impl<'a> Search<'a> {
                 if changes.is_empty() {
                     changes.extend(self.latest_of(partition, self.facts.end(), |fact| matches!(fact, Fact::IsrChanged { .. })));
                 }
-                // What changed together with the leader is told by the election.
+                // The election already explains ISR changes that happened with it or before it.
                 changes.retain(|(_, change)| elected.is_none_or(|(_, elected)| change.step > elected.step));
                 let copied = elected.and_then(|elected| self.copied_in_time(elected, partition));
                 elected.into_iter().chain(copied).chain(changes).collect()
             }
             Question::Send(record) => {
                 let Some(settled) = self.latest(self.facts.end(), |e| settles(&e.fact, *record)) else { return self.delay(*record) };
-                // Nobody asked for an answer, so the record may have met a leader that was gone.
+                // With acks=0 there is no response, so the record may have been sent to a leader that was gone.
                 let unasked = match &settled.1.fact {
                     Fact::RecordAcknowledged { partition, offset: None, .. } => self.vanished(settled, partition),
                     _ => None,
@@ -364,7 +365,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// What keeps the acks of a program outside: for each partition what a leader has stored, and what went wrong.
+    /// Why an external client gets no acks: for each partition, the failure and the leader's latest append.
     fn missing_acks(&self, node: NodeId) -> Vec<Found<'a>> {
         let (end, client) = (self.facts.end(), self.lab.world().outside_client(node));
         let writes = client.into_iter().flat_map(|client| &client.writes).filter(|(_, write)| write.waits_since.is_some());
@@ -390,16 +391,16 @@ impl<'a> Search<'a> {
         registration.map(|registration| registration.replicas.to_vec()).unwrap_or_default()
     }
 
-    /// Who led a partition.
+    /// The leader of a partition just before fact number `before`.
     fn leader(&self, before: u64, partition: &TopicPartition) -> Option<NodeId> {
         match self.election(before, partition).map(|(_, e)| &e.fact) {
             Some(Fact::LeaderElected { to, .. }) => Some(NodeId(*to)).filter(|leader| leader.0 >= 0),
-            // A topic's first leader is the first in its list.
+            // Before any election, the leader is the first assigned replica.
             _ => self.replicas(partition).first().map(|first| NodeId(*first)),
         }
     }
 
-    /// What kept a record from its leader that was sent with acks=0.
+    /// The fault that kept a record sent with acks=0 from reaching the leader's log.
     fn vanished(&self, (sent, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
         let leader = self.leader(sent, partition)?;
         let is_trouble = |e: &Entry| match &e.fact {
@@ -411,7 +412,8 @@ impl<'a> Search<'a> {
         self.silence(sent, leader, entry.node).or_else(|| self.facts.since(sent).find(|(_, e)| is_trouble(e)))
     }
 
-    /// Who else was in the cluster when the last leader was elected, though it was out of sync: with ISR and ELR empty nobody else may lead.
+    /// The other unfenced replicas when the last known leader was elected uncleanly. With an empty ISR and ELR, only the last known leader
+    /// is eligible.
     fn passed_over(&self, (number, entry): Found) -> Option<Vec<i32>> {
         let Fact::LeaderElected { partition, to: elected, unclean: true, .. } = &entry.fact else { return None };
         let led_last = match self.election(number, partition)?.1.fact {
@@ -435,19 +437,19 @@ impl<'a> Search<'a> {
         Some(self.replicas(partition).into_iter().filter(is_there).collect())
     }
 
-    /// When a producer sent a record.
+    /// The fact in which the producer sent the record.
     fn sent(&self, before: u64, id: RecordId) -> Option<Found<'a>> {
         self.latest(before, |e| matches!(&e.fact, Fact::RecordSent { record, .. } if *record == id))
     }
 
-    /// Why a record that was sent isn't in a log yet.
+    /// Why a sent record has not been appended yet.
     fn delay(&self, id: RecordId) -> Vec<Found<'a>> {
         let sent = self.sent(self.facts.end(), id);
         let Some(partition) = sent.and_then(|(_, e)| e.fact.partition()) else { return Vec::new() };
         self.failure(self.facts.end(), NodeId(id.producer), partition).into_iter().chain(sent).collect()
     }
 
-    /// The changes that removed the replicas which are not in the ISR.
+    /// The ISR changes that removed the replicas that are currently out of the ISR.
     fn removals(&self, before: u64, partition: &TopicPartition) -> Vec<Found<'a>> {
         let (mut missing, mut found): (Option<Vec<i32>>, _) = (None, Vec::new());
         for (number, entry) in self.before(before) {
@@ -468,7 +470,7 @@ impl<'a> Search<'a> {
         found
     }
 
-    /// How the last acknowledged record came to a new leader before the old one failed.
+    /// The fact in which the new leader replicated the last acknowledged record before the old leader failed.
     fn copied_in_time(&self, (elected, entry): Found, partition: &TopicPartition) -> Option<Found<'a>> {
         let Fact::LeaderElected { from: 0.., to, leader_epoch, .. } = entry.fact else { return None };
         let kept = self.lab.world().ledger.failover(partition, leader_epoch)?.kept?;
@@ -476,7 +478,8 @@ impl<'a> Search<'a> {
         self.latest(elected, |e| e.node.0 == to && is_copy(e))
     }
 
-    /// What let a high watermark advance: every follower in the ISR has copied what lies below, or the last one that had not has left the ISR.
+    /// Why the high watermark advanced to `to`: every follower in the ISR replicated the records below it, or the last lagging follower
+    /// left the ISR.
     fn copies(&self, before: u64, partition: &TopicPartition, to: i64) -> Vec<Found<'a>> {
         let isr = self.isr(before, partition);
         let mut copies: BTreeMap<NodeId, Found> = BTreeMap::new();
@@ -500,13 +503,14 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// When a leader appended a record.
+    /// The fact in which a leader appended the record.
     fn appended(&self, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
         let is_it = |fact: &Fact| matches!(fact, Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch);
         self.latest_of(partition, self.facts.end(), |fact| is_it(fact) && fact.is_about_record(partition, offset))
     }
 
-    /// When a leader took over that lacks a record. That is before it was appended if its own leader had not heard of the election.
+    /// The fact in which a leader without the record took over. It precedes the append if the old leader did not know about the election
+    /// yet.
     fn loss(&self, appended: u64, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch) -> Option<Found<'a>> {
         let lacks_it = |fact: &Fact| match *fact {
             Fact::BecameLeader { leader_epoch, start_offset, .. } => leader_epoch > epoch && start_offset <= offset,
@@ -518,7 +522,7 @@ impl<'a> Search<'a> {
         earlier.or_else(|| self.next_of(partition, appended, |e| lacks_it(&e.fact)))
     }
 
-    /// What happened to a record and, if it was lost, the election that lost it and what took the last copy.
+    /// The history of a record. For a lost record, includes the election that lost it and the fact that removed its last copy.
     fn record(&self, partition: &TopicPartition, position: OffsetAndEpoch) -> Vec<Found<'a>> {
         let OffsetAndEpoch { epoch, offset } = position;
         let Some((appended, entry)) = self.appended(partition, position) else { return Vec::new() };
@@ -539,13 +543,13 @@ impl<'a> Search<'a> {
         }
         let Some((lost, elected)) = self.loss(appended, partition, position) else { return asked };
         asked.extend(self.election(lost, partition));
-        // It was on its way to the new leader.
+        // The record was in flight to the new leader.
         let is_too_late = |e: &Entry| e.node == elected.node && matches!(e.fact, Fact::FetchIgnored { leads: true, .. });
         asked.extend(self.next_of(partition, lost, |e| is_too_late(e) && e.fact.is_about_record(partition, offset)));
-        // Why the followers didn't copy it in time.
+        // Why the followers did not replicate the record in time.
         let followers = self.isr(appended, partition).into_iter().map(NodeId).filter(|follower| *follower != entry.node);
         asked.extend(followers.filter_map(|follower| self.silence(lost, follower, entry.node)));
-        // A disk may have lost it before the election, and a replica that still had it truncates its log later.
+        // A disk failure may have lost the record before the election, or a replica that still had it truncated its log later.
         let is_loss = |e: &Entry| e.node == entry.node && matches!(e.fact, Fact::DataLost { .. } | Fact::Truncated { .. });
         asked.extend(self.next_of(partition, appended, |e| is_loss(e) && e.fact.is_about_record(partition, offset)));
         asked
@@ -555,7 +559,7 @@ impl<'a> Search<'a> {
         self.latest_of(partition, before, |fact| matches!(fact, Fact::LeaderElected { .. }))
     }
 
-    /// Why a node is silent: the first fault that stopped it or cut it off from its peer, and still lasts.
+    /// Why `peer` cannot reach `node`: the earliest ongoing fault that stopped the node or cut the link between them.
     fn silence(&self, before: u64, node: NodeId, peer: NodeId) -> Option<Found<'a>> {
         let (mut is_up, mut is_healed, mut first) = (false, false, None);
         for (number, entry) in self.before(before) {
@@ -574,9 +578,9 @@ impl<'a> Search<'a> {
         first
     }
 
-    /// What led to a fact: other facts, or the beginning of the chain.
+    /// The causes of a fact: earlier facts, or the root of the chain.
     fn causes(&self, (number, entry): Found<'a>) -> (Vec<Found<'a>>, Option<Root>) {
-        // A program outside that sends a batch again has its reasons.
+        // An external client's retry arrives as a command, but its real cause is an earlier failure.
         let is_again = matches!(entry.fact, Fact::BatchRetried { .. });
         if let (Cause::Command | Cause::Stream, Origin::Command(id), false) = (entry.cause, entry.origin, is_again) {
             return (Vec::new(), Some(Root::Command(id)));
@@ -588,7 +592,7 @@ impl<'a> Search<'a> {
         if special.is_empty() { self.origin((number, entry)) } else { (special, None) }
     }
 
-    /// The command behind a record that had to wait for metadata.
+    /// The id of the command that sent a record whose send was delayed until metadata arrived.
     fn sending_command(&self, entry: &Entry) -> Option<u64> {
         let name = self.lab.world().name(entry.node);
         let is_it = |command: &Command| sender(command) == Some(&name);
@@ -596,7 +600,7 @@ impl<'a> Search<'a> {
         Some(sent.id.0)
     }
 
-    /// Causes that didn't arrive in a message: a fault that silences a node, or an earlier change that the node only now noticed.
+    /// Causes that no message carried: a fault that made a node unreachable, or an earlier change that the node has only now noticed.
     fn special_causes(&self, (number, entry): Found<'a>) -> Vec<Found<'a>> {
         let latest = |is_it: &dyn Fn(&Fact) -> bool| self.latest(number, |e| is_it(&e.fact));
         let node = entry.node;
@@ -623,14 +627,14 @@ impl<'a> Search<'a> {
                 return started.filter(|started| elected.is_none_or(|elected| started.0 > elected.0)).into_iter().chain(elected).collect();
             }
             Fact::Appended { partition, client: Some(client), .. } => {
-                // The same batch may have come to nothing before.
+                // An earlier attempt to send the same batch may have failed.
                 let is_attempt = |fact: &Fact| matches!(fact, Fact::BatchRetried { .. } | Fact::BatchAcknowledged { .. });
                 let last = self.latest(number, |e| e.node == *client && e.fact.partition() == Some(partition) && is_attempt(&e.fact));
                 last.filter(|(_, e)| matches!(e.fact, Fact::BatchRetried { .. }))
             }
             Fact::Appended { partition, records, .. } => {
                 let sent = records.last().and_then(|last| self.sent(number, *last));
-                // What was sent to a dead leader waited for the next one.
+                // A record sent to a dead leader had to wait for the next election.
                 let elected = self.election(number, partition).filter(|elected| sent.is_some_and(|sent| elected.0 > sent.0));
                 return sent.into_iter().chain(elected).collect();
             }
@@ -639,7 +643,7 @@ impl<'a> Search<'a> {
                 let committed = self.committed(entry, partition, *offset);
                 committed.or_else(|| latest(&|f| matches!(f, Fact::Appended { records, .. } if records.contains(record))))
             }
-            // Since this election the fetch was out of date.
+            // This election made the fetch stale.
             Fact::FetchIgnored { partition, .. } => self.election(number, partition),
             Fact::Replicated { partition, base_offset, .. } => {
                 self.latest_of(partition, number, |f| matches!(f, Fact::Appended { last_offset, .. } if last_offset >= base_offset))
@@ -655,7 +659,7 @@ impl<'a> Search<'a> {
                 }
                 let is_shared = self.lab.world().share_consumer(node).is_some();
                 self.latest_of(partition, number, |f| match f {
-                    // The leader lent them to a member of a share group.
+                    // A member of a share group acquired these records from the leader.
                     Fact::RecordsShared { last_offset: last, change: ShareChange::Acquired { .. }, .. } => is_shared && last == last_offset,
                     Fact::HighWatermarkAdvanced { to, .. } => to > last_offset,
                     _ => false,
@@ -677,14 +681,14 @@ impl<'a> Search<'a> {
             Fact::ProduceRefused { partition, error: ErrorCode::NotEnoughReplicas } => return self.removals(number, partition),
             Fact::ProduceRefused { partition, error: ErrorCode::NotLeaderOrFollower } => self.election(number, partition),
             Fact::PartitionsRevoked { group, .. } => latest(&|f| matches!(f, Fact::RebalanceStarted { group: g, .. } if g == group)),
-            // Who joined or left is reported first.
+            // The coordinator emits the join or leave before the rebalance, in the same step.
             Fact::RebalanceStarted { group, .. } => self.latest(number, |e| match &e.fact {
                 Fact::MemberJoined { group: g, .. } | Fact::MemberLeft { group: g, .. } => {
                     g == group && (e.step, e.node) == (entry.step, node)
                 }
                 _ => false,
             }),
-            // The application stopped, or it works on what it has read.
+            // The application stopped polling, or is still processing the records that it read.
             Fact::PollOverdue { .. } => {
                 self.latest(number, |e| e.node == node && matches!(e.fact, Fact::PollingStopped | Fact::Paused | Fact::RecordsRead { .. }))
             }
@@ -705,7 +709,7 @@ impl<'a> Search<'a> {
         found.into_iter().collect()
     }
 
-    /// How another producer took over the id of one that was fenced.
+    /// The fact in which another producer took over the producer id of a fenced producer.
     fn successor(&self, (number, entry): Found) -> Option<Found<'a>> {
         let (Fact::RecordFailed { error, .. } | Fact::TransactionFailed { error, .. }) = &entry.fact else { return None };
         if !matches!(*error, Exception::Error(ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced)) {
@@ -716,7 +720,7 @@ impl<'a> Search<'a> {
         self.latest(number, |e| id(e) == Some(own)).filter(|(_, e)| e.node != entry.node)
     }
 
-    /// When a consumer's group had read an offset already.
+    /// The fact in which the consumer's group previously read `offset`.
     fn read_before(&self, number: u64, node: NodeId, partition: &TopicPartition, offset: i64) -> Option<Found<'a>> {
         let group = self.lab.world().consumer(node)?.group.as_ref()?;
         let members = self.lab.members_since(group);
@@ -724,7 +728,7 @@ impl<'a> Search<'a> {
         self.latest(number, |e| matches!(e.fact, Fact::RecordsRead { .. }) && e.fact.is_about_record(partition, offset) && is_member(e))
     }
 
-    /// How a consumer got a partition.
+    /// The fact that assigned the partition to the consumer.
     fn assignment(&self, number: u64, node: NodeId, partition: &TopicPartition) -> Option<Found<'a>> {
         self.latest(number, |e| match &e.fact {
             Fact::PartitionsAssigned { partitions, .. } => e.node == node && partitions.contains(partition),
@@ -732,7 +736,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Why a share group's record changed hands: what happened to it before, or what silenced the member that had it.
+    /// Why a share group's record changed state: the end of the member that held it, or the record's previous state change.
     fn cause_of_sharing(&self, number: u64, fact: &Fact) -> Option<Found<'a>> {
         let Fact::RecordsShared { group, partition, first_offset, member, change, .. } = fact else { return None };
         if let (ShareChange::MemberGone, Some(member)) = (change, member) {
@@ -757,7 +761,7 @@ impl<'a> Search<'a> {
         earlier.chain(self.facts.since(number + 1).take_while(is_same)).find(|(_, e)| moves_leaders(&e.fact))
     }
 
-    /// Why a produce request failed: it was refused, there was no leader, or the leader or its followers were silent.
+    /// Why a produce request failed: it was rejected, there was no leader, or the leader or its followers were unreachable.
     fn failure(&self, number: u64, producer: NodeId, partition: &TopicPartition) -> Vec<Found<'a>> {
         let answered = self.latest(number, |e| match &e.fact {
             Fact::ProduceRefused { partition: p, .. } => p == partition,
@@ -778,13 +782,13 @@ impl<'a> Search<'a> {
         followers.filter_map(|follower| self.silence(number, follower, leader)).collect()
     }
 
-    /// What a response waited for with acks=all: the high watermark.
+    /// The high watermark advance that a response with acks=all waited for.
     fn committed(&self, response: &Entry, partition: &TopicPartition, offset: i64) -> Option<Found<'a>> {
         let is_it = |fact: &Fact| matches!(fact, Fact::HighWatermarkAdvanced { to, .. } if *to > offset);
         self.reported_together(response.origin).find(|(_, e)| e.fact.partition() == Some(partition) && is_it(&e.fact))
     }
 
-    /// The facts that a node reported together.
+    /// The facts that one node emitted in the same step, starting at `origin`.
     fn reported_together(&self, origin: Origin) -> impl Iterator<Item = Found<'a>> {
         let first = match origin {
             Origin::Fact(first) => first,
@@ -794,7 +798,7 @@ impl<'a> Search<'a> {
         self.facts.since(first).take_while(move |(_, e)| Some((e.step, e.node)) == act)
     }
 
-    /// The nearest related fact among those that led here, or the command or timer that started it all.
+    /// The nearest related fact in the origin chain of `entry`, or the command or timer at the root of that chain.
     fn origin(&self, (number, entry): Found<'a>) -> (Vec<Found<'a>>, Option<Root>) {
         let mut origin = entry.origin;
         loop {
@@ -814,7 +818,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// The instant of the command or timer that a fact goes back to.
+/// The time of the command or timer that is the root cause of a fact.
 pub fn began_at(lab: &Lab, fact: u64) -> Option<Micros> {
     let mut number = fact;
     loop {
@@ -838,7 +842,7 @@ fn is_outcome(fact: &Fact, id: RecordId) -> bool {
     matches!(fact, Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. } if *record == id)
 }
 
-/// Whether a fact tells what became of a record that was sent.
+/// Whether a fact reports that a sent record was appended, acknowledged or failed.
 fn settles(fact: &Fact, id: RecordId) -> bool {
     is_outcome(fact, id) || matches!(fact, Fact::Appended { records, .. } if records.contains(&id))
 }
@@ -870,7 +874,7 @@ fn state_of(entry: &Entry) -> Option<NodeId> {
 }
 
 fn is_related(cause: &Entry, effect: &Entry) -> bool {
-    // A fact of the same kind would only repeat it: skip to what caused that one.
+    // A fact of the same kind would only repeat the effect, so skip to its cause.
     if std::mem::discriminant(&cause.fact) == std::mem::discriminant(&effect.fact) {
         return false;
     }

@@ -1,4 +1,5 @@
-//! "How likely is it?" as the page asks: runs of a plan, and the same ones with another setting, are counted in turn. Any of them can be looked at.
+//! Answers "How likely is it?" for the page: counts losses over many runs of a plan, alternating between the current `acks` setting and the
+//! opposite one. The user can open any of the runs.
 
 use super::SearchError;
 use super::inquiry::{Clock, News, Wish};
@@ -8,36 +9,37 @@ use super::report::Share;
 use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 
-/// How many steps of a cluster are done between two looks at the clock.
+/// The number of simulation steps between two checks of the clock.
 const STEPS: usize = 2_000;
 
-/// What came of the runs with one setting.
+/// The results of the runs with one setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Count {
     /// Such as `acks=all`; empty if no producer runs.
     pub setting: String,
     pub runs: usize,
-    /// When each of those that lose an acknowledged record lost its first one, since the run began, in order.
+    /// For each run that lost an acknowledged record, the time of its first loss since the start of the run, in ascending order.
     pub lost_at: Vec<Micros>,
 }
 
+/// The job that counts how many runs of a plan lose a record.
 #[derive(Clone, Debug)]
 pub struct Counting {
     runs: usize,
     settings: Vec<(String, Odds)>,
     is_stopped: bool,
-    /// How many runs were looked at; each time it is another one.
+    /// How many runs the user has opened. Each request selects a different run.
     looks: usize,
     /// The run to be shown next.
     wanted: Option<Outcome>,
-    /// From when on nothing could save the record of the run that was shown, while that is looked for; and the index of its setting.
+    /// While the opened run's point of no return is being located: the index of its setting, and the state of the bisection.
     turn: Option<(usize, PointOfNoReturn)>,
 }
 
 impl Counting {
     pub(super) fn new(scenario: &str, plan: &Plan, runs: usize) -> Result<Counting, SearchError> {
         let own = Odds::new(scenario, plan, Share::ALL)?;
-        // The run may not be possible with the other setting.
+        // The scenario may not be valid with the other setting.
         let other =
             other_acks(scenario, own.base()).and_then(|other| Some((other.setting, Odds::new(&other.scenario, plan, Share::ALL).ok()?)));
         let settings = [(present_acks(own.base()), own)].into_iter().chain(other).collect();
@@ -53,7 +55,7 @@ impl Counting {
         }
     }
 
-    /// Chooses the next run of a kind.
+    /// Selects the next run to open among those of setting `of` that lose a record, or that don't, depending on `loses`.
     fn want(&mut self, of: usize, loses: bool) {
         let Some((_, odds)) = self.settings.get(of) else { return };
         let kind: Vec<&Outcome> = odds.outcomes().iter().filter(|outcome| outcome.lost_at.is_some() == loses).collect();
@@ -63,7 +65,7 @@ impl Counting {
         self.turn = odds.turn(outcome).map(|turn| (of, turn));
     }
 
-    /// Goes on for a portion. Nothing comes of it once everything is counted, or while it is stopped.
+    /// Works for one time slice. Returns `None` once all runs are counted, or while counting is stopped.
     pub(super) fn advance(&mut self, clock: &Clock) -> Option<News> {
         if let Some(outcome) = self.wanted.take() {
             return Some(News::Opened(outcome));
@@ -82,7 +84,7 @@ impl Counting {
             return None;
         }
         while !self.is_done() && clock.is_time_left() {
-            // The one that is behind, so that the settings can be compared at any time.
+            // Advance the setting with the fewest runs, so that the settings can be compared at any time.
             if let Some((_, odds)) = self.settings.iter_mut().min_by_key(|(_, odds)| odds.outcomes().len()) {
                 odds.advance(STEPS);
             }

@@ -1,4 +1,4 @@
-//! The faults that a search tries. Each strikes a node or a link, and ends after a while.
+//! The faults that a search injects. Each affects one node or link for a limited time.
 
 use crate::kafka::zookeeper::ZOOKEEPER;
 use crate::sim::{MILLISECOND, Micros, NodeId, SECOND};
@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
-/// After so many messages, one after another, all brokers have reacted to a planned restart.
+/// The number of consecutive messages after which all brokers have reacted to a controlled shutdown.
 const HOPS: Micros = 3;
 
-/// What can go wrong, the mildest first.
+/// A kind of fault. The variants are ordered from mildest to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -19,12 +19,12 @@ pub enum Kind {
     Slow,
     /// A planned restart.
     Stop,
-    /// A process stands still, as in a long garbage collection.
+    /// A process is paused, as in a long garbage collection.
     Pause,
-    /// Nothing passes a link in one direction.
+    /// A link is cut in one direction.
     CutOneWay,
     Cut,
-    /// A process dies. Everything written is kept, because its host lives.
+    /// A process is killed. No written data is lost, because its host keeps running.
     Kill,
     /// Everything that was not flushed is lost.
     PowerLoss,
@@ -32,7 +32,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// All kinds with their names, which are those of the commands.
+    /// All kinds, each with the name of its command.
     pub const ALL: [(&str, Kind); 8] = [
         ("slow", Kind::Slow),
         ("stop", Kind::Stop),
@@ -43,7 +43,8 @@ impl Kind {
         ("power-loss", Kind::PowerLoss),
         ("lose-disk", Kind::LoseDisk),
     ];
-    /// What is tried unless somebody chooses: if enough brokers lose power at once, every setting loses records.
+    /// The kinds that a search tries by default. Power loss is excluded: if enough brokers lose power at once, every configuration loses
+    /// records.
     pub const USUAL: [Kind; 4] = [Kind::Stop, Kind::Pause, Kind::Cut, Kind::Kill];
 
     fn is_of_links(self) -> bool {
@@ -51,12 +52,12 @@ impl Kind {
     }
 }
 
-/// Who can fail.
+/// A class of nodes that a search may inject faults into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     Brokers,
-    /// Or ZooKeeper.
+    /// The KRaft controllers, or ZooKeeper.
     Controllers,
     Clients,
 }
@@ -64,7 +65,7 @@ pub enum Role {
 impl Role {
     pub const ALL: [Role; 3] = [Role::Brokers, Role::Controllers, Role::Clients];
 
-    /// What a question calls it.
+    /// The name that selects this class in a search's `nodes`.
     pub fn name(self) -> &'static str {
         match self {
             Role::Brokers => "brokers",
@@ -73,7 +74,7 @@ impl Role {
         }
     }
 
-    /// Its nodes. Of clients, only simulated ones that run.
+    /// Returns the nodes of this class. Clients are included only if they are simulated and running.
     pub fn nodes(self, world: &World) -> Vec<NodeId> {
         match self {
             Role::Brokers => world.brokers.keys().copied().map(NodeId).collect(),
@@ -110,19 +111,19 @@ impl From<NodeSelector> for String {
     }
 }
 
-/// A fault at a certain node or link.
+/// A fault at a specific node or link, with the commands that start and end it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
     pub kind: Kind,
-    /// Whom it strikes: a node, or the two ends of a link.
+    /// The affected node, or the two ends of the affected link.
     pub nodes: Vec<NodeId>,
     pub begin: Command,
     pub end: Command,
-    /// How long others need to react to its beginning. Whatever is in flight meanwhile can arrive before or after that.
+    /// How long other nodes take to react to the fault. Messages in flight during this time can arrive before or after the reaction.
     pub(super) reaction: Micros,
 }
 
-/// The line of its command, such as `kill 1`.
+/// Formats the command that starts the fault, such as `kill 1`.
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.begin.fmt(f)
@@ -130,7 +131,7 @@ impl fmt::Display for Fault {
 }
 
 impl Fault {
-    /// Every fault of these kinds that can strike these nodes, or a link between two of them.
+    /// Returns every fault of these kinds at one of these nodes, or on a link between two of them of which at least one is a broker.
     pub fn all(world: &World, kinds: &[Kind], nodes: &[NodeId]) -> Vec<Fault> {
         let mut kinds = kinds.to_vec();
         kinds.sort();
@@ -187,13 +188,13 @@ impl Fault {
         Fault { kind, nodes: vec![a, b], begin, end, reaction: reaction(world, kind) }
     }
 
-    /// How far apart it is tried while messages may cross: as long as a message takes. Jitter can leave less time than that for a loss, so
-    /// the first fault of a run, of which there are few, is tried twice as often.
+    /// The spacing between injection times while messages can race: one message latency. Jitter can make the window for a loss shorter than
+    /// that, so a run's first fault, which has few cases, uses half the spacing.
     pub(super) fn tick(&self, is_first: bool) -> Micros {
         (self.reaction / HOPS / if is_first { 2 } else { 1 }).max(1)
     }
 
-    /// The commands that make it happen now, for this long.
+    /// Returns the commands that start the fault now and end it after `lasts`.
     pub fn commands(&self, lasts: Micros) -> impl Iterator<Item = Command> {
         let end = Command::After { delay: lasts, command: Rc::new(self.end.clone()) };
         [self.begin.clone(), end].into_iter()
@@ -205,7 +206,7 @@ fn reaction(world: &World, kind: Kind) -> Micros {
     broker.map_or(0, |id| HOPS * world.network.usual_link(NodeId(*id), NodeId(*id)).latency)
 }
 
-/// The nodes that these names stand for: single ones, or `brokers`, `controllers` and `clients`.
+/// Resolves names to nodes. Each name is a single node, or one of `brokers`, `controllers` and `clients`.
 pub(super) fn nodes(world: &World, selectors: &[NodeSelector]) -> Result<Vec<NodeId>, String> {
     let all = Role::ALL.map(|role| role.nodes(world)).concat();
     let called = |node: &NodeId| world.node_name(*node).to_string();
@@ -227,7 +228,7 @@ pub(super) fn nodes(world: &World, selectors: &[NodeSelector]) -> Result<Vec<Nod
     Ok(found)
 }
 
-/// How long faults last unless somebody chooses: long enough for the controller to notice, and for what follows.
+/// The default duration of a fault: 5/3 of the broker session timeout, so that the controller notices it and the cluster reacts.
 pub(super) fn usual_duration(world: &World) -> Micros {
     (world.session_timeout() * 5 / 3 + SECOND - 1) / SECOND * SECOND
 }

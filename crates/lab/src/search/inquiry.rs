@@ -1,5 +1,5 @@
-//! What the page asks: "Can this lose my data?", with what the answer will take, the search, and what would have saved the records; or "How likely
-//! is it?". It goes on portion by portion, and tells how far it is.
+//! The background jobs that the page starts. "Can this lose my data?" has a cost estimate, the search, and a check of settings that might
+//! prevent the loss. "How likely is it?" counts losses. A job runs in time slices and reports its progress after each.
 
 use super::counting::{Count, Counting};
 use super::odds::{Outcome, Plan};
@@ -11,21 +11,22 @@ use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// How long it works before it tells how far it is.
+/// How long a job works before it reports its progress, in wall-clock time.
 const PORTION: Micros = 200 * MILLISECOND;
-/// How many steps of a cluster are done between two looks at the clock.
+/// The number of simulation steps between two checks of the clock.
 const STEPS: usize = 2_000;
-/// Up to how many faults in one run are priced.
+/// The largest number of faults per run that an estimate covers.
 pub const MOST_FAULTS: usize = 3;
 
+/// The work that a job is asked to do.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Task {
-    /// Only tells what the search would take.
+    /// Only estimate the cost of the search.
     Price(Question),
     Search(Question),
-    /// Goes on with a search that was stopped.
+    /// Resume a stopped search from its report.
     Resume(Box<Report>),
-    /// Counts so many runs of a plan from the end of a scenario on.
+    /// Count the losses in `runs` runs of `plan`, each starting at the end of `scenario`.
     Odds {
         scenario: String,
         plan: Plan,
@@ -33,46 +34,47 @@ pub enum Task {
     },
 }
 
-/// What can be asked of an inquiry that goes on, or has ended.
+/// A control message for a running or finished job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wish {
-    /// Search or count no further, and show what was found.
+    /// Stop searching or counting, and report the results so far.
     Stop,
-    /// Count further.
+    /// Resume counting.
     GoOn,
-    /// Show the run behind a square, by its index.
+    /// Report a run for the first-fault case with this index.
     Open(usize),
-    /// Show one of the counted runs, by the index of its setting and by whether it loses a record.
+    /// Report one of the counted runs. `of` is the index of its setting, and `loses` selects whether it loses a record.
     OpenRun { of: usize, loses: bool },
 }
 
-/// What a search would take at most.
+/// An upper estimate of the cost of a search.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Price {
-    /// The cases with one fault, with two and so on.
+    /// The number of cases with one fault, with two, and so on.
     pub cases: Vec<u64>,
-    /// How long one takes.
+    /// The wall-clock time that one case takes.
     pub each: Micros,
 }
 
-/// A setting that might have saved the records.
+/// The result of repeating the search with a setting that might prevent the loss.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tried {
     /// Such as `acks=all`.
     pub setting: String,
-    /// In how many cases it was tried, and whether it kept the promise in all of them; `None` as long as that is open.
+    /// The number of cases tried, and whether the setting kept the promise in all of them. `None` until the first result is known.
     pub outcome: Option<(u64, bool)>,
-    /// How many faults these cases had.
+    /// The number of faults in the cases of `outcome`.
     pub faults: usize,
-    /// Whether it kept the promise with as few faults as break it otherwise.
+    /// Whether the setting kept the promise with the number of faults that breaks it in the original scenario.
     pub has_held: bool,
-    /// Whether more faults are still being tried.
+    /// Whether the setting is still being tested with more faults.
     pub goes_on: bool,
 }
 
+/// A progress update or result that a job sends to the page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum News {
-    /// Why there is no answer, in English and Korean.
+    /// The job could not start. Holds the error message in English and in Korean.
     Refused([String; 2]),
     Price(Price),
     Searched {
@@ -87,11 +89,12 @@ pub enum News {
     },
     /// One of the counted runs.
     Opened(Outcome),
-    /// From when on nothing could save the record that it loses, since the run began; `None` until that is known.
+    /// The time since the start of the opened run after which its lost record could no longer be saved. `None` while that is being
+    /// computed.
     Decided(Option<Micros>),
 }
 
-/// A clock, and until when a portion lasts.
+/// A wall clock and the deadline of the current time slice.
 pub(super) struct Clock<'a> {
     now: &'a dyn Fn() -> Micros,
     until: Micros,
@@ -103,6 +106,7 @@ impl Clock<'_> {
     }
 }
 
+/// A background job: a fault search or a loss count.
 #[derive(Clone, Debug)]
 pub enum Inquiry {
     Faults(Box<Faults>),
@@ -110,8 +114,11 @@ pub enum Inquiry {
 }
 
 impl Inquiry {
+    /// Creates the job for a request.
+    ///
     /// # Errors
-    /// What is wrong with the question.
+    ///
+    /// Fails if the request's scenario or search spec is invalid.
     pub fn new(task: Task) -> Result<Inquiry, SearchError> {
         let (stage, search) = match task {
             Task::Price(question) => (Stage::Price, Search::new(Question { faults: 0, random: 0, ..question }, Share::ALL)?),
@@ -130,7 +137,7 @@ impl Inquiry {
         }
     }
 
-    /// Goes on for a portion, measured by a clock. Nothing comes of it once everything is done.
+    /// Works for one time slice, measured with the wall clock `now`. Returns `None` if there is nothing left to do.
     pub fn advance(&mut self, now: impl Fn() -> Micros) -> Option<News> {
         let clock = Clock { until: now() + PORTION, now: &now };
         match self {
@@ -148,19 +155,19 @@ enum Stage {
     Done,
 }
 
-/// The search for faults that break a promise.
+/// The job that searches for faults that break a promise, and then tests remedies.
 #[derive(Clone, Debug)]
 pub struct Faults {
     stage: Stage,
     search: Search,
-    /// Still to be tried, each with up to so many faults.
+    /// The remedies still to be tested, each with its maximum number of faults.
     remedies: VecDeque<(Remedy, usize)>,
     tried: Vec<Tried>,
-    /// The same search with the first of these settings.
+    /// The search that tests the first entry of `remedies`.
     again: Option<Search>,
-    /// Whether a random run was found.
+    /// Whether the promise was broken by a random run rather than by the exhaustive search.
     is_random: bool,
-    /// The square whose run is wanted.
+    /// The index of the first-fault case whose run the page has requested.
     wanted: Option<usize>,
 }
 
@@ -174,7 +181,7 @@ impl Faults {
         }
     }
 
-    /// Goes on for a portion. Nothing comes of it once everything is done.
+    /// Works for one time slice. Returns `None` if there is nothing left to do.
     fn advance(&mut self, clock: &Clock) -> Option<News> {
         if let Some(found) = self.wanted.take().and_then(|square| self.search.run_of(square)) {
             return Some(News::Run(found));
@@ -183,7 +190,7 @@ impl Faults {
             Stage::Price => {
                 while self.search.advance(STEPS) {}
                 let (cases, runs) = self.search.price(MOST_FAULTS);
-                // A browser runs a program slowly at first, so only the second time counts.
+                // A browser runs code slowly until it has warmed up, so only the second call is timed.
                 let began = (clock.now)();
                 self.search.price(MOST_FAULTS);
                 self.stage = Stage::Done;
@@ -207,7 +214,8 @@ impl Faults {
         }
     }
 
-    /// Settings are compared by all cases of a level. What a random run has found is none of these: then only that run is repeated.
+    /// Queues the remedies to test. Each is tested against all cases of the level that broke the promise. If a random run broke it, only
+    /// that run is repeated.
     fn look_for_remedies(&mut self) {
         self.stage = Stage::Done;
         if let Some(found) = &self.search.report().found {
@@ -220,7 +228,7 @@ impl Faults {
         }
     }
 
-    /// Goes on with a remedy until that is known to help or not. False once all were tried.
+    /// Advances the test of the first queued remedy. Returns `false` once all remedies are tested.
     fn try_remedy(&mut self) -> bool {
         let Some((remedy, faults)) = self.remedies.front() else {
             self.stage = Stage::Done;
@@ -245,8 +253,8 @@ impl Faults {
         true
     }
 
-    /// The first setting has this outcome; none if the run isn't possible with it. One that holds is tried again with a fault more, up to as
-    /// many as the question has: otherwise it would pass for more than it is.
+    /// Records the outcome of the first queued remedy; `None` means that the scenario is invalid with it. A remedy that holds is queued
+    /// again with one more fault, up to the spec's limit, so that it does not look safer than it is.
     fn settle(&mut self, outcome: Option<(u64, bool)>) {
         self.again = None;
         let Some((remedy, faults)) = self.remedies.pop_front() else { return };

@@ -1,5 +1,5 @@
-//! The instants at which a fault can make a difference. Between two changes of a node, a fault does the same to it whenever it strikes, but for
-//! two things: timers that run meanwhile, and messages that cross each other.
+//! Finds the instants at which injecting a fault can make a difference. Between two state changes of a node, the injection time matters for
+//! only two reasons: timers that run in between, and messages that race.
 
 use super::fault::Fault;
 use super::outline;
@@ -9,38 +9,39 @@ use crate::world::command::When;
 use crate::world::trace::Entry;
 use std::rc::Rc;
 
-/// After so long without a change, timers have done something that the node doesn't know yet. So a fault is tried again just before the next one.
+/// If a node's state has not changed for this long, timers may have had effects that it has not seen yet. A fault is then also tried just
+/// before the next change.
 const LONG: Micros = SECOND;
 
-/// A fault at an instant: one square of the grid.
+/// One case of the search: a fault and the instant at which it is injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct FaultAt {
     pub(super) when: When,
-    /// By its index.
+    /// An index into the search's list of faults.
     pub(super) fault: usize,
 }
 
-/// Orders places of a run.
+/// Returns the key for sorting instants of a run chronologically.
 pub(super) fn order(when: When) -> (Micros, u64) {
     (when.at, when.steps.unwrap_or(u64::MAX))
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Change {
-    /// `None` if it counts for every node.
+    /// The node whose state changed; `None` if the change applies to all nodes.
     node: Option<NodeId>,
     before: When,
     after: When,
 }
 
-/// Follows a run and takes note of its changes.
+/// Observes a run and records when the state of each node changes.
 #[derive(Clone, Debug)]
 pub(super) struct Instants {
     begin: When,
-    /// The nodes that can fail, as they looked last.
+    /// The nodes that can fail, each with the hash of its last seen state.
     nodes: Vec<(NodeId, u64)>,
     changes: Vec<Change>,
-    /// Whether every step counts for every node. That takes long, and checks what is left out otherwise.
+    /// Whether every step counts as a change of every node. This is slow, and serves to check that the skipped instants don't matter.
     every: bool,
 }
 
@@ -53,7 +54,7 @@ impl Instants {
         Instants { begin: world.when(), nodes, changes: Vec::new(), every }
     }
 
-    /// Takes in what the last step stated.
+    /// Records the state changes of the last step, which emitted `facts`.
     pub(super) fn hear(&mut self, world: &World, facts: &[Entry]) {
         let (before, after) = (When { at: world.now, steps: world.steps_now().checked_sub(1) }, world.when());
         if self.every {
@@ -72,7 +73,8 @@ impl Instants {
         }
     }
 
-    /// The squares of this run. At its very beginning, when the last fault strikes, only faults after that one count: the order makes no difference.
+    /// Returns the cases that add one fault to this run. At the instant of the previous fault `last`, only faults with a higher index are
+    /// included, because the order of simultaneous faults makes no difference.
     pub(super) fn squares(&self, faults: &[Rc<Fault>], last: Option<usize>) -> Vec<FaultAt> {
         let mut squares = Vec::new();
         for (fault, of) in faults.iter().enumerate() {

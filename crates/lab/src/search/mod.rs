@@ -1,6 +1,8 @@
-//! "Can this lose my data?" Searches for the fewest and mildest faults that break a promise, at every instant at which they can make a difference.
+//! Answers "Can this lose my data?" by searching for the fewest and mildest faults that break a promise, trying each fault at every instant
+//! at which it can make a difference.
 //!
-//! First runs without any fault, then with one, with two and so on: each finished level is a statement. Random runs can follow.
+//! The search proceeds in levels: first a run without faults, then all runs with one fault, then with two, and so on. Each finished level
+//! is a result on its own. Random runs can follow.
 
 pub mod counting;
 pub mod fault;
@@ -15,13 +17,13 @@ mod run;
 pub mod schedule;
 pub mod traffic;
 
-use crate::world::error::{LineError, ScenarioError};
 use crate::kafka::record::TopicPartition;
 use crate::lab::player::Player;
 use crate::sim::{EPOCH, Micros};
 use crate::world::World;
 use crate::world::account::{self, Account};
 use crate::world::command::{Command, Promise};
+use crate::world::error::{LineError, ScenarioError};
 use crate::world::fate::OffsetAndEpoch;
 use crate::world::grammar::{Expected, ParseError};
 use fault::{Fault, Role};
@@ -34,16 +36,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 
-/// Why there can be no search.
+/// The reason why a search cannot start.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SearchError {
-    /// A line of the scenario.
+    /// The scenario failed at the line with this number.
     Scenario(ScenarioError),
-    /// What clients should do meanwhile.
+    /// One of the `meanwhile` commands is invalid or was refused.
     Meanwhile(Box<str>, Box<LineError>),
-    /// Who may fail: what was found, and what was expected.
+    /// A name in `nodes` is unknown. The message says what was found and what was expected.
     Nodes(String),
-    /// The line that should say what must not break.
+    /// The promise line is invalid.
     Promise(Box<str>, Box<LineError>),
 }
 
@@ -65,7 +67,7 @@ impl fmt::Display for SearchError {
 
 impl std::error::Error for SearchError {}
 
-/// How many faults had struck before, and the last one in the state that it found.
+/// Identifies equivalent cases: the number of earlier faults, and a hash of the last fault and the state in which it is injected.
 type Key = (usize, u64);
 
 /// The phases of a search, in their order.
@@ -79,61 +81,62 @@ enum Phase {
     Done,
 }
 
-/// A run that has begun.
+/// A run in progress.
 #[derive(Clone, Debug)]
 struct Running {
     run: Run,
     schedule: Schedule,
     key: Key,
     instants: Option<Instants>,
-    /// The same run at its last fault, if more are to strike after that.
+    /// A copy of the run at its last fault, if more faults are to be injected after that.
     from: Option<Run>,
 }
 
-/// A run along which further faults strike.
+/// A run into which further faults are injected, one case at a time.
 #[derive(Clone, Debug)]
 struct Branch {
     run: Run,
     schedule: Schedule,
     key: Key,
-    /// Those still to be tried, the first one last, with their indexes.
+    /// The cases still to be tried, with their indices. The next case is at the end.
     squares: Vec<(usize, FaultAt)>,
     tally: Tally,
 }
 
+/// An incremental, exhaustive search for faults that break a promise. Call `advance` until it returns `false`.
 #[derive(Clone, Debug)]
 pub struct Search {
     report: Report,
     share: Share,
     promise: Promise,
-    /// Where the scenario ends.
+    /// The run at the end of the scenario.
     base: Run,
-    /// The same, once clients were given what they do meanwhile.
+    /// `base` after the `meanwhile` commands were applied.
     begun: Run,
     meanwhile: Vec<Command>,
     faults: Vec<Rc<Fault>>,
     lasts: Micros,
-    /// All cases of one fault.
+    /// All single-fault cases.
     squares: Vec<FaultAt>,
-    /// What was lost before the search began.
+    /// The records that were already lost before the search began.
     lost: Vec<(TopicPartition, OffsetAndEpoch)>,
     running: Option<Running>,
     branches: Vec<Branch>,
-    /// The square of the first branch that is being tried.
+    /// The index in `first_faults` of the case being explored.
     at: usize,
-    /// What came of a fault in a state, by how many faults had struck before.
+    /// The results of the cases tried so far, so that equivalent cases can be skipped.
     known: BTreeMap<Key, Tally>,
     best: Option<Schedule>,
-    /// An earlier search that this one continues.
+    /// The report of an earlier search that this search resumes.
     kept: Option<Report>,
     phase: Phase,
 }
 
 impl Search {
-    /// Prepares one share of a search.
+    /// Prepares one shard of a search.
     ///
     /// # Errors
-    /// What is wrong with the question.
+    /// Fails if the spec's scenario, node names, `meanwhile` commands or promise are invalid.
     pub fn new(mut question: Question, share: Share) -> Result<Search, SearchError> {
         let base = World::from_scenario(&question.scenario)?;
         let mut nodes = fault::nodes(&base, &question.nodes).map_err(SearchError::Nodes)?;
@@ -145,7 +148,7 @@ impl Search {
         }
         let meanwhile = question.meanwhile.clone();
         let promise = question.promise.clone();
-        // Whether records are there can be seen in the end, without following what clients go through.
+        // Lost records can be detected from the final state, so that promise needs no account of the clients' history.
         let account = (promise != Promise::NothingLost).then(|| Account::begin(&base));
         let all = Fault::all(&base, &question.kinds, &nodes).into_iter().map(Rc::new);
         let faults: Vec<Rc<Fault>> = all.filter(|fault| !question.spared.contains(&fault.to_string())).collect();
@@ -192,34 +195,35 @@ impl Search {
         })
     }
 
-    /// Whether a run like the found one keeps the promise from where the search begins; `None` if it isn't possible.
+    /// Replays the scenario `run` and returns whether it keeps the promise from the start of the search on. Returns `None` if the scenario
+    /// cannot be run.
     pub fn keeps_promise(&self, run: &str) -> Option<bool> {
         let mut lab = Player::open(run).ok()?.lab;
         lab.seek(self.base.world.now);
         lab.review_since(lab.world()).verdicts.iter().find(|verdict| verdict.promise == self.promise).map(|verdict| verdict.is_kept)
     }
 
-    /// Goes on with a search of one share that was stopped. What it was trying at the time begins anew.
+    /// Resumes a stopped search of one shard from its report. The case that was in progress is started again.
     ///
     /// # Errors
-    /// What is wrong with the question.
+    /// Fails if the report's spec is invalid.
     pub fn resume(kept: Report) -> Result<Search, SearchError> {
         let share = kept.shares.first().copied().unwrap_or(Share::ALL);
         let search = Search::new(kept.question.clone(), share)?;
         Ok(Search { kept: Some(kept), ..search })
     }
 
-    /// What it has tried and found so far.
+    /// The results so far.
     pub fn report(&self) -> &Report {
         &self.report
     }
 
-    /// When the search begins.
+    /// The simulated time at which the search begins, measured from the start of the scenario.
     pub fn begins_at(&self) -> Micros {
         self.base.world.now - EPOCH
     }
 
-    /// Goes on for at most so many steps of a cluster. False once nothing is left to do.
+    /// Runs at most `steps` simulation steps. Returns `false` once the search is finished.
     pub fn advance(&mut self, steps: usize) -> bool {
         let Some(mut running) = self.running.take() else {
             return match self.phase {
@@ -242,8 +246,8 @@ impl Search {
         true
     }
 
-    /// About how many cases there are with one fault, with two and so on, and how many runs it took to know that. The run without a fault must
-    /// have ended.
+    /// Estimates the number of cases with one fault, with two, and so on up to `faults`. Also returns how many sample runs the estimate
+    /// took. The run without faults must have finished.
     pub fn price(&self, faults: usize) -> (Vec<u64>, Micros) {
         let one = self.squares.len() as u64;
         let (mut next, mut runs) = (0, 0);
@@ -258,19 +262,20 @@ impl Search {
         ((0..faults as u32).map(|more| one.saturating_mul(each.saturating_pow(more))).collect(), runs)
     }
 
-    /// The schedule in which only this fault strikes.
+    /// Returns the schedule that injects only this fault.
     fn schedule_of(&self, FaultAt { when, fault }: FaultAt) -> Schedule {
         let strike = Strike { when, fault: self.faults[fault].clone(), lasts: self.lasts };
         Schedule { meanwhile: self.meanwhile.clone(), strikes: vec![strike] }
     }
 
-    /// The index of its last fault.
+    /// Returns the index in `faults` of the schedule's last fault.
     fn last_of(&self, schedule: &Schedule) -> Option<usize> {
         let last = schedule.strikes.last()?;
         self.faults.iter().position(|fault| *fault == last.fault)
     }
 
-    /// Runs a schedule to the end, and gives the cases with one fault more. `None` if one of its faults is not possible.
+    /// Runs a schedule to its end. Returns the run and the cases that add one more fault, or `None` if one of the faults cannot be
+    /// injected.
     fn followed(&self, schedule: &Schedule) -> Option<(Run, Vec<FaultAt>)> {
         let mut run = schedule.play(&self.base)?;
         let mut instants = Instants::new(&run.world, &self.faults, self.report.question.every_step);
@@ -278,7 +283,7 @@ impl Search {
         Some((run, instants.squares(&self.faults, self.last_of(schedule))))
     }
 
-    /// The run behind a square, by its index: one that breaks the promise or, if none does, the one in which only this fault strikes.
+    /// Returns a run for the first-fault case with this index: one that breaks the promise or, if none does, the run with only that fault.
     pub fn run_of(&self, square: usize) -> Option<Found> {
         let alone = self.schedule_of(*self.squares.get(square)?);
         let is_broken = self.report.squares.get(square)?.tally.is_some_and(|tally| tally.broken > 0);
@@ -288,7 +293,7 @@ impl Search {
         Some(schedule.told(&self.report.question, self.base.world.when(), run.world.now))
     }
 
-    /// The first schedule with up to so many faults that begins like this one and breaks the promise.
+    /// Finds the first schedule of `faults` faults that starts with `schedule` and breaks the promise.
     fn breaking(&self, schedule: Schedule, faults: usize) -> Option<Schedule> {
         let (run, squares) = self.followed(&schedule)?;
         if schedule.strikes.len() >= faults {
@@ -301,12 +306,12 @@ impl Search {
         })
     }
 
-    /// The level that is being searched, or was last.
+    /// The level that is being searched, or the last level if the search has ended.
     pub fn level(&self) -> Level {
         self.report.levels.last().copied().expect("the run without a fault comes first")
     }
 
-    /// Begins the next run. False if there is none.
+    /// Starts the next case. Returns `false` if none is left.
     fn begin(&mut self) -> bool {
         let Some(branch) = self.branches.last_mut() else { return false };
         let Some((index, square)) = branch.squares.pop() else {
@@ -320,7 +325,8 @@ impl Search {
         let question = &self.report.question;
         let key = (branch.schedule.strikes.len(), Outline::of(&branch.run).key(fault));
         let level = self.report.levels.len() - 1;
-        // An outline has neither jitter nor timers such as `linger.ms`, and these decide a race. Single faults are few enough to run them all.
+        // An outline omits jitter and timers such as `linger.ms`, which can decide a race. Single-fault cases are few, so those that can
+        // race are all run.
         let is_run_anyway = question.equal_states || (level == 1 && fault.reaction > 0);
         let known = self.known.get(&key).copied().filter(|_| !is_run_anyway);
         let (mut run, mut schedule) = (branch.run.clone(), branch.schedule.clone());
@@ -334,7 +340,7 @@ impl Search {
             self.tried(again);
             self.count(key, again);
         } else if !run.strike(fault, self.lasts) {
-            // A broker that is down can't be killed, so nothing differs.
+            // The fault cannot be injected, for example a kill of a broker that is already down, so the case adds nothing new.
             let same = Tally { same: u64::from(is_last), ..Tally::default() };
             self.tried(same);
             self.count(key, same);
@@ -357,7 +363,7 @@ impl Search {
         if is_broken && self.best.as_ref().is_none_or(|best| schedule.kinds() < best.kinds()) {
             self.best = Some(schedule);
         }
-        // Of equal states, the next level goes on from the first.
+        // The next level expands only the first of several equivalent states, so use that one's case count.
         let first = self.known.get(&key).filter(|_| !self.report.question.equal_states);
         let next = first.map_or(squares.len() as u64, |first| first.next);
         let tally = Tally { run: 1, same: 0, broken: u64::from(is_broken), next };
@@ -379,14 +385,14 @@ impl Search {
         }
     }
 
-    /// Adds cases to the present level.
+    /// Adds a tally to the current level.
     fn tried(&mut self, tally: Tally) {
         if let Some(level) = self.report.levels.last_mut() {
             level.tally.add(tally);
         }
     }
 
-    /// Keeps what came of a fault and of all that strike after it.
+    /// Records the result of a case, including all cases that extend it, and adds it to the current branch.
     fn count(&mut self, key: Key, tally: Tally) {
         self.known.insert(key, tally);
         if let [only] = &mut self.branches[..] {
@@ -420,8 +426,8 @@ impl Search {
         }
     }
 
-    /// Continues where an earlier search stopped: only whole squares count. Those that broke the promise are tried again, because only the run
-    /// itself can be shrunk and told.
+    /// Restores the progress of an earlier search. Only fully explored first-fault cases are kept. Those that broke the promise are tried
+    /// again, because shrinking and reporting need the schedule itself.
     fn take_up(&mut self, kept: Report) {
         if kept.squares.is_empty() {
             return;
@@ -471,7 +477,7 @@ impl Search {
         }
     }
 
-    /// Ends the search with the mildest run so far that breaks the promise, after it has shrunk that to the fewest steps.
+    /// Ends the search. If a run has broken the promise, shrinks the mildest one to the fewest steps and reports it.
     pub fn conclude(&mut self) {
         (self.phase, self.running) = (Phase::Done, None);
         self.branches.clear();
@@ -487,10 +493,10 @@ impl Search {
     }
 }
 
-/// Reads what must not break.
+/// Parses a `promise` line.
 ///
 /// # Errors
-/// What is wrong with the line.
+/// Fails if the line is not a valid `promise` command.
 pub fn promise(line: &str) -> Result<Promise, SearchError> {
     let error = match Command::parse(line) {
         Ok(Command::Promise(promise)) => return Ok(promise),
@@ -503,7 +509,7 @@ pub fn promise(line: &str) -> Result<Promise, SearchError> {
     Err(SearchError::Promise(line.into(), Box::new(LineError::Unreadable(error))))
 }
 
-/// Sorts squares by time, the first one last.
+/// Sorts cases by descending time, so that `pop` returns the earliest.
 fn in_order(mut squares: Vec<(usize, FaultAt)>) -> Vec<(usize, FaultAt)> {
     squares.sort_by_cached_key(|(_, square)| std::cmp::Reverse((order(square.when), square.fault)));
     squares

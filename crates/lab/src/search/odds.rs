@@ -1,5 +1,5 @@
-//! "How likely is it?" Many runs of one plan, such as a rolling restart. In each, whoever carries it out is a little faster or slower. Some lose a
-//! record, and by when.
+//! Answers "How likely is it?" by running one plan, such as a rolling restart, many times with random delays between the operator's
+//! commands. Records which runs lose a record, and when.
 
 use super::SearchError;
 use super::report::Share;
@@ -15,14 +15,14 @@ use crate::world::fate::OffsetAndEpoch;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write;
 
-/// How long people and their tools take at most until they give the next command.
+/// The maximum random delay before the operator issues the next command.
 const HESITATION: Micros = SECOND;
-/// How long a run goes on after its last command: until the last broker has caught up, and others have taken over.
+/// How long a run continues after its last command, so that leaders can move and the last broker can catch up.
 const AFTERWARDS: Micros = 10 * SECOND;
-/// How many continuations of a run are tried from an instant.
+/// The number of random continuations that are tried from an instant, to decide whether a loss is already inevitable.
 pub const FORKS: u64 = 20;
 
-/// What is done in every run.
+/// The disruption that every run goes through.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Event {
     RollingRestart,
@@ -30,16 +30,16 @@ pub enum Event {
     RackOutage(String),
 }
 
-/// What is done in every run, and what is sent meanwhile.
+/// The disruption and the producer load of every run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
     pub event: Event,
-    /// How many records a second the [`streams`] have; with `None`, producers go on as they are.
+    /// The records per second that each producer's stream sends (see [`streams`]). With `None`, producers keep their current rates.
     pub rate: Option<u32>,
 }
 
 impl Plan {
-    /// A rolling restart while clients go on as they do.
+    /// A rolling restart with the clients' current load.
     pub const RESTART: Plan = Plan { event: Event::RollingRestart, rate: None };
 
     fn routine(&self, world: &World) -> Routine {
@@ -51,19 +51,20 @@ impl Plan {
     }
 }
 
-/// How a run of the plan went.
+/// The result of one run of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The same number gives the same run.
+    /// The run's seed. The same number always produces the same run.
     pub number: u64,
-    /// When it lost the first record that it never got back, since the run began.
+    /// The time of the first permanent record loss, measured from the start of the run.
     pub lost_at: Option<Micros>,
-    /// The whole run, to be opened like any other.
+    /// A scenario that reproduces the whole run.
     pub scenario: String,
 }
 
 type Lost = Vec<(TopicPartition, OffsetAndEpoch)>;
 
+/// One run of the plan, in progress.
 #[derive(Clone, Debug)]
 struct Attempt {
     world: World,
@@ -71,14 +72,14 @@ struct Attempt {
     rng: Rng,
     given: Vec<(When, Command)>,
     waits_for: Option<CommandId>,
-    /// When the next command is given or, if there is none, the run ends.
+    /// When the next command is applied or, if none is left, when the run ends.
     next_at: Micros,
-    /// Whether every command was given.
+    /// Whether all commands have been applied.
     is_done: bool,
     lost_at: Option<Micros>,
 }
 
-/// Runs a plan again and again, from the end of a scenario on.
+/// Runs a plan repeatedly, each time starting at the end of a scenario.
 #[derive(Clone, Debug)]
 pub struct Odds {
     scenario: String,
@@ -91,10 +92,10 @@ pub struct Odds {
 }
 
 impl Odds {
-    /// Prepares one share of the runs.
+    /// Prepares one shard of the runs.
     ///
     /// # Errors
-    /// A line of the scenario.
+    /// Fails if a line of the scenario is invalid or refused.
     pub fn new(scenario: &str, plan: &Plan, share: Share) -> Result<Odds, SearchError> {
         let base = World::from_scenario(scenario)?;
         let (lost, plan) = (lost(&base), plan.routine(&base));
@@ -106,12 +107,12 @@ impl Odds {
         &self.base
     }
 
-    /// Those of the runs that have ended.
+    /// The outcomes of the finished runs.
     pub fn outcomes(&self) -> &[Outcome] {
         &self.outcomes
     }
 
-    /// Goes on for at most so many steps.
+    /// Runs at most `steps` steps of the current run, starting a new run if necessary.
     pub fn advance(&mut self, steps: usize) {
         let number = self.share.index + self.outcomes.len() as u64 * self.share.of;
         let attempt = self.attempt.get_or_insert_with(|| Attempt::new(&self.base, &self.plan, number));
@@ -129,15 +130,15 @@ impl Odds {
         }
     }
 
-    /// From when on nothing could save the first record that a run has lost: each of [`FORKS`] continuations loses it too. This is counted, and
-    /// takes as long as some ten runs.
+    /// Finds the point of no return of a run's first lost record: the time from which all `FORKS_PER_INSTANT` random continuations also
+    /// lose it. The result is an estimate by sampling, and costs about ten runs.
     pub fn decided_at(&self, outcome: &Outcome) -> Option<Micros> {
         let mut turn = self.turn(outcome)?;
         while self.narrow(&mut turn) {}
         Some(turn.at)
     }
 
-    /// Begins to look for that instant, portion by portion.
+    /// Starts an incremental bisection for the point of no return. Continue it with `narrow`.
     pub(super) fn turn(&self, outcome: &Outcome) -> Option<PointOfNoReturn> {
         let lost_at = outcome.lost_at? + EPOCH;
         let mut run = Attempt::new(&self.base, &self.plan, outcome.number);
@@ -150,12 +151,12 @@ impl Odds {
         self.is_decided(&turn, steps).map(|at| PointOfNoReturn { at, ..turn })
     }
 
-    /// Halves the stretch in which the instant can be. False once it is known.
+    /// Halves the range of steps that contains the point of no return. Returns `false` once the point is known.
     pub(super) fn narrow(&self, turn: &mut PointOfNoReturn) -> bool {
         if turn.open + 1 >= turn.decided {
             return false;
         }
-        // Whatever is decided stays so.
+        // Bisection works because a loss that is inevitable at one step stays inevitable at all later steps.
         let middle = (turn.open + turn.decided) / 2;
         match self.is_decided(turn, middle) {
             Some(at) => (turn.decided, turn.at) = (middle, at),
@@ -164,14 +165,14 @@ impl Odds {
         true
     }
 
-    /// When so many steps of the run were done, if every continuation from there loses the record.
+    /// Returns the time after `after` steps of the run if every continuation from there loses the record, or else `None`.
     fn is_decided(&self, turn: &PointOfNoReturn, after: usize) -> Option<Micros> {
         let mut run = Attempt::new(&self.base, &self.plan, turn.number);
         (0..after).for_each(|_| _ = run.step(&self.lost));
         let loses = |number| {
             let mut fork = run.fork(number);
             let is_lost = |fork: &Attempt| fork.lost_at.is_some() && lost(&fork.world).contains(&turn.record);
-            // Who hesitates longer loses it later.
+            // Allow extra time, because a fork with longer operator delays loses the record later.
             while fork.world.now < turn.lost_at + 2 * HESITATION && !is_lost(&fork) && fork.step(&self.lost) {}
             is_lost(&fork)
         };
@@ -179,15 +180,15 @@ impl Odds {
     }
 }
 
-/// The instant from which on nothing could save a record, as far as it is known.
+/// The state of the bisection for the instant after which a record could no longer be saved.
 #[derive(Clone, Debug)]
 pub(super) struct PointOfNoReturn {
     number: u64,
     lost_at: Micros,
     record: (TopicPartition, OffsetAndEpoch),
-    /// After so many steps of the run, it could still be saved.
+    /// A step count at which the record could still be saved.
     open: usize,
-    /// After so many, it could not; and when that was.
+    /// A step count at which the loss was inevitable. `at` is the time of that step.
     decided: usize,
     pub(super) at: Micros,
 }
@@ -199,7 +200,7 @@ impl Attempt {
         Attempt { world: base.clone(), plan: plan.clone(), rng, given: Vec::new(), waits_for: None, next_at, is_done: false, lost_at: None }
     }
 
-    /// The same run until now, and another one from here on.
+    /// Copies the run and reseeds its randomness with `number`, so that the copy continues differently.
     fn fork(&self, number: u64) -> Attempt {
         let mut fork = self.clone();
         fork.rng = Rng::stream(number, "fork");
@@ -210,7 +211,7 @@ impl Attempt {
         fork
     }
 
-    /// Does one step, or gives the next command. False once the run is over.
+    /// Runs one simulation step or applies the next command. Returns `false` once the run is over.
     fn step(&mut self, lost_before: &Lost) -> bool {
         if let Some(id) = self.waits_for {
             if self.world.take_answer(id).is_none() {
@@ -226,7 +227,7 @@ impl Attempt {
         match self.plan.next(&self.world) {
             Some(command) => {
                 let when = self.world.when();
-                // What somebody else did meanwhile is left out.
+                // Skip a command that is refused, for example because it has already been carried out.
                 if let Ok(id) = self.world.apply(&command) {
                     self.given.push((when, command));
                     self.waits_for = Some(id);
@@ -241,7 +242,7 @@ impl Attempt {
         }
     }
 
-    /// Takes note of when a record is lost, and of when it is back.
+    /// Sets `lost_at` when a record is lost, and clears it if all records are recovered. Always returns `true`.
     fn look(&mut self, lost_before: &Lost) -> bool {
         if !self.world.facts.is_empty() {
             self.world.facts.clear();

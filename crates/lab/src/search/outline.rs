@@ -1,5 +1,6 @@
-//! What a fault finds when it strikes. Two clusters with the same outline differ only in times, chance, numbers and the names of nodes, so that
-//! a fault does the same to both. This way equal states are tried once, and brokers that are interchangeable count once.
+//! Hashes the cluster state that determines the effect of a fault. Two clusters with the same outline differ only in times, random state,
+//! counters and node names, so a fault affects both in the same way. The search therefore tries equivalent states and interchangeable
+//! brokers only once.
 
 use super::fault::{Fault, Kind};
 use super::run::Run;
@@ -19,13 +20,13 @@ fn hash(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// The partitions that applications use.
+/// Iterates over the partitions of non-internal topics.
 fn partitions(image: &MetadataImage) -> impl Iterator<Item = (TopicPartition, &PartitionRegistration)> {
     let topics = image.topics.iter().filter(|(topic, _)| !is_internal(topic));
     topics.flat_map(|(topic, of)| (0..).zip(&of.partitions).map(move |(index, of)| (TopicPartition::new(topic, index), &**of)))
 }
 
-/// What a node has and knows.
+/// Hashes the parts of a node's state that affect the outcome of a fault.
 pub(super) fn of_node(world: &World, node: NodeId) -> u64 {
     let mut state = DefaultHasher::new();
     (world.is_up(node), world.is_paused(node)).hash(&mut state);
@@ -59,12 +60,13 @@ pub(super) fn of_node(world: &World, node: NodeId) -> u64 {
     state.finish()
 }
 
-/// The outline of a cluster. Nodes are told apart by what they have and how they are connected, as in colour refinement of graphs.
+/// A fingerprint of a cluster's state. Nodes are identified by their state and their relations to other nodes, as in colour refinement of
+/// graphs.
 #[derive(Clone, Debug)]
 pub(super) struct Outline {
     nodes: Vec<(NodeId, u64)>,
     all: u64,
-    /// In how long each message arrives, and clients get their next commands.
+    /// The time remaining until each relevant message arrives and each delayed client command runs, in ascending order.
     to_come: Vec<Micros>,
 }
 
@@ -72,7 +74,7 @@ impl Outline {
     pub(super) fn of(run: &Run) -> Outline {
         let world = &run.world;
         let image = world.metadata();
-        // What consumers have read makes no difference to records.
+        // Consumers cannot affect whether records are lost, so they count only if the promise is about clients.
         let counts =
             |node: NodeId| run.account.is_some() || world.clients.get(&node).is_none_or(|client| matches!(client, ClientNode::Producer(_)));
         let servers = world.brokers.keys().chain(world.controllers.keys()).map(|id| NodeId(*id));
@@ -90,7 +92,7 @@ impl Outline {
                     )
                 });
                 let roles: Vec<_> = roles.collect();
-                // The number of metadata records tells only how the cluster came here.
+                // Ignore a controller's log length, which reflects only how the cluster reached this state.
                 let state = match world.controllers.get(&node.0) {
                     Some(controller) => hash((world.is_up(node), world.is_paused(node), controller.is_active)),
                     None if counts(node) => of_node(world, node),
@@ -128,21 +130,21 @@ impl Outline {
         Outline { all, nodes, to_come }
     }
 
-    /// Identifies a fault in this state.
+    /// Hashes a fault together with this state. Equal keys mean equivalent cases.
     pub(super) fn key(&self, fault: &Fault) -> u64 {
         let colour = |node: &NodeId| self.nodes.iter().find(|(other, _)| other == node).map(|(_, colour)| *colour);
         let mut colours: Vec<Option<u64>> = fault.nodes.iter().map(colour).collect();
         if fault.kind != Kind::CutOneWay {
             colours.sort();
         }
-        // What comes before others have reacted to the fault finds them as they were.
+        // Messages that arrive within the fault's reaction time race with it, so their timing is part of the key.
         let (reaction, tick) = (fault.reaction, fault.tick(false));
         let crossing: Vec<Micros> = self.to_come.iter().filter(|left| **left < reaction).map(|left| left / tick).collect();
         hash((self.all, fault.kind, colours, crossing))
     }
 }
 
-/// Whether a message changes anything. Idle nodes go on asking whether there is anything new.
+/// Whether a message can change relevant state, unlike the empty fetches that idle nodes keep exchanging.
 fn is_news(request: &Request, response: Option<&Response>) -> bool {
     match (request, response) {
         (Request::Produce { .. } | Request::AlterPartition { .. }, _) => true,
@@ -153,7 +155,7 @@ fn is_news(request: &Request, response: Option<&Response>) -> bool {
     }
 }
 
-/// What two nodes have to do with each other: who follows whom, what is on its way, which links are changed, and faults that last.
+/// Returns hashed relations between pairs of nodes: replication state, in-flight messages, modified links and active faults.
 fn relations(run: &Run) -> Vec<(NodeId, NodeId, u64)> {
     let world = &run.world;
     let mut relations = Vec::new();

@@ -1,4 +1,4 @@
-//! Random runs: more faults, of other lengths, on slower links and with other traffic than an ordered search can try.
+//! Generates random runs, with more faults, other durations, slower links and more traffic than the exhaustive search can try.
 
 use super::fault::{Fault, Kind};
 use super::instants::order;
@@ -10,15 +10,14 @@ use crate::world::command::{Command, When};
 use std::rc::Rc;
 
 const MOST_FAULTS: u64 = 5;
-/// How many links are slower at most.
 const SLOW_LINKS: u64 = 3;
 
-/// The schedule of a number. It is the same on every machine.
+/// Generates the random schedule for the seed `number`. The result is the same on every machine.
 pub(super) fn schedule(world: &World, faults: &[Rc<Fault>], meanwhile: &[Command], lasts: Micros, number: u64) -> Schedule {
     let mut rng = Rng::stream(number, "search");
     let begin = world.now;
     let mut meanwhile = meanwhile.to_vec();
-    // The same commands once more, while faults strike.
+    // Repeat each send at a random later time, while faults are active.
     for command in meanwhile.clone() {
         if let Command::Send { .. } = &command {
             let delay = instant(&mut rng, lasts);
@@ -43,7 +42,8 @@ pub(super) fn schedule(world: &World, faults: &[Rc<Fault>], meanwhile: &[Command
     Schedule { meanwhile, strikes }
 }
 
-/// A time up to `most`. Each order of magnitude is as likely, since most happens soon after the records are sent.
+/// Returns a random delay of at most `most`. All orders of magnitude are about equally likely, because most of the activity happens soon
+/// after the records are sent.
 fn instant(rng: &mut Rng, most: Micros) -> Micros {
     let mut span = MILLISECOND;
     while span < most.max(SECOND) && rng.ratio(9, 10) {

@@ -1,4 +1,4 @@
-//! "What would have saved it?" The settings that people change when they fear for their records. Not all of them help.
+//! Answers "What would have saved it?" by listing the settings that operators commonly change to prevent data loss. Not all of them help.
 
 use crate::lab::alternatives::replicas;
 use crate::lab::change::Change;
@@ -20,7 +20,8 @@ pub struct Remedy {
     pub scenario: String,
 }
 
-/// The scenario with each setting changed that it leaves open, wherever it stands.
+/// Returns one variant of the scenario for each safer setting that it does not use yet. The setting is changed in every command that
+/// accepts it.
 pub fn remedies(scenario: &str) -> Vec<Remedy> {
     let Ok(script) = Script::parse(scenario) else { return Vec::new() };
     let commands: Vec<&Command> = script.steps.iter().map(|step| &step.command).collect();
@@ -49,8 +50,8 @@ pub fn present_acks(world: &World) -> String {
     Vec::from_iter(settings).join(", ")
 }
 
-/// The scenario of `world` with the opposite `acks`: `1` if all running producers have `all`, otherwise `all`. `None` if no producer runs, or
-/// if one can't have that setting, as with transactions.
+/// Returns the scenario with the opposite `acks`: `1` if all running producers in `world` use `all`, and otherwise `all`. Returns `None` if
+/// no producer is running or one cannot use that setting, such as a transactional producer.
 pub fn other_acks(scenario: &str, world: &World) -> Option<Remedy> {
     let script = Script::parse(scenario).ok()?;
     let setting = match &*present_acks(world) {
@@ -62,7 +63,7 @@ pub fn other_acks(scenario: &str, world: &World) -> Option<Remedy> {
     changed.all(|command| command.config_error().is_none()).then(|| Remedy { scenario: with(&script, setting), setting: setting.into() })
 }
 
-/// The scenario with another setting.
+/// Renders the script with `setting` applied to every command that accepts it.
 fn with(script: &Script, setting: &str) -> String {
     let change = Change::setting(setting);
     let mut text = String::new();

@@ -1,4 +1,4 @@
-//! What a search has tried and found, as plain values. Those of several machines can be merged.
+//! The serializable input and results of a search. Reports from several machines can be merged.
 
 use super::fault::{Kind, NodeSelector, Role};
 use super::schedule::Found;
@@ -6,40 +6,40 @@ use crate::sim::Micros;
 use crate::world::command::{Command, Promise};
 use serde::{Deserialize, Serialize};
 
-/// What somebody wants to know.
+/// The parameters of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Question {
-    /// Makes the cluster and its clients. From its end on, faults strike.
+    /// The scenario that sets up the cluster and its clients. Faults are injected after its end.
     pub scenario: String,
     /// The promise that the search tries to break.
     #[serde(with = "promise_as_line")]
     pub promise: Promise,
     /// The faults to try.
     pub kinds: Vec<Kind>,
-    /// Who may fail: names of nodes, or `brokers`, `controllers` and `clients`. Links between them may fail too.
+    /// The nodes that may fail: node names, or `brokers`, `controllers` and `clients`. Links between them may fail too.
     pub nodes: Vec<NodeSelector>,
-    /// What is left out: faults by their commands, such as `cut 1 2`, and nodes by their names, such as `broker-2`.
+    /// Exclusions: faults given by their command, such as `cut 1 2`, and nodes given by their name, such as `broker-2`.
     pub spared: Vec<String>,
-    /// How long each fault lasts.
+    /// How long each fault lasts. `None` derives the duration from the broker session timeout.
     pub lasts: Option<Micros>,
-    /// Commands that are given when the search begins. Without any, a producer sends two records.
+    /// Commands to apply when the search begins. If there are none, producers send two records each.
     #[serde(with = "commands_as_lines")]
     pub meanwhile: Vec<Command>,
-    /// The topic of those two records, if not the one that the producer has written to last.
+    /// The topic for those default records. `None` means the topic that the producer last wrote to.
     pub topic: Option<String>,
-    /// How many faults there are at most in one run.
+    /// The maximum number of faults in one run.
     pub faults: usize,
-    /// How many random runs follow.
+    /// The number of random runs after the exhaustive search.
     pub random: usize,
-    /// Whether faults strike at every step of the cluster, and not only where something changes. This and the next take long, and check what is
-    /// left out otherwise.
+    /// Whether to inject faults at every simulation step, and not only where a node's state changes. Like `equal_states`, this is slow and
+    /// serves to check that the skipped cases don't matter.
     pub every_step: bool,
-    /// Whether a fault is tried again in a state that is equal to an earlier one.
+    /// Whether to run a case even if an equivalent case has already been run.
     pub equal_states: bool,
 }
 
 impl Question {
-    /// The usual question about the cluster that a scenario makes.
+    /// Creates the default search for a scenario: up to two broker faults, checking that no record is lost.
     pub fn new(scenario: &str) -> Question {
         Question {
             scenario: scenario.to_owned(),
@@ -58,10 +58,10 @@ impl Question {
     }
 }
 
-/// A part of a search: one of `of` equal ones.
+/// One of `of` equal parts of a search, so that it can run in parallel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Share {
-    /// From 0.
+    /// The zero-based index of this shard.
     pub index: u64,
     pub of: u64,
 }
@@ -69,28 +69,28 @@ pub struct Share {
 impl Share {
     pub const ALL: Share = Share { index: 0, of: 1 };
 
-    /// What this share has of `count` things.
+    /// Returns this shard's range of indices among `count` items.
     pub(super) fn range(self, count: usize) -> std::ops::Range<usize> {
         let first = |index: u64| (count as u64 * index / self.of.max(1)) as usize;
         first(self.index)..first(self.index + 1)
     }
 
-    /// The parts of a share that is divided once more.
+    /// Splits this shard into `count` smaller shards.
     pub fn parts(self, count: u64) -> impl Iterator<Item = Share> {
         (0..count).map(move |part| Share { index: self.index * count + part, of: self.of * count })
     }
 }
 
-/// How many cases there were.
+/// Counts of search cases, by result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// Those that were run.
+    /// The cases that were simulated.
     pub run: u64,
-    /// Those that are the same as one that was run.
+    /// The cases that were skipped as equivalent to a simulated case.
     pub same: u64,
-    /// Those of both that break the promise.
+    /// The simulated or skipped cases that break the promise.
     pub broken: u64,
-    /// How many cases there are with one fault more.
+    /// The number of cases that extend these by one more fault.
     pub next: u64,
 }
 
@@ -102,7 +102,7 @@ impl Tally {
         self.next += other.next;
     }
 
-    /// The same cases once more.
+    /// Returns this tally with all cases counted as skipped, for reuse in an equivalent state.
     pub(super) fn again(self) -> Tally {
         Tally { run: 0, same: self.run + self.same, ..self }
     }
@@ -112,37 +112,37 @@ impl Tally {
     }
 }
 
-/// All runs with a certain number of faults.
+/// The progress of all cases with a given number of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Level {
     pub faults: usize,
-    /// How many cases there are.
+    /// The total number of cases at this level.
     pub cases: u64,
     pub tally: Tally,
     pub is_done: bool,
 }
 
-/// A fault at an instant, with all others that strike after it.
+/// A run's first fault and its injection time, with the results of all cases that start with it. The page draws it as one square of a grid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Square {
-    /// The row: an index of [`Report::faults`].
+    /// An index into the report's `faults`, which is also the row in the grid.
     pub fault: usize,
-    /// Since the run began.
+    /// The injection time, measured from the start of the run.
     pub at: Micros,
-    /// `None` until it has been tried at the present level.
+    /// `None` until the case has been explored at the current level.
     pub tally: Option<Tally>,
 }
 
-/// What was tried, and what was found.
+/// The progress and results of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     pub question: Question,
     pub shares: Vec<Share>,
-    /// The faults by their commands.
+    /// The command of each candidate fault, such as `kill 1`.
     pub faults: Vec<String>,
-    /// The roles whose nodes never fail.
+    /// The node classes that were excluded from fault injection.
     pub other_roles: Vec<Role>,
-    /// The topics that nobody writes to while faults strike.
+    /// The topics that no client writes to during the search.
     pub other_topics: Vec<String>,
     pub levels: Vec<Level>,
     pub squares: Vec<Square>,
@@ -152,9 +152,9 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether its shares are the whole search.
+    /// Whether this report's shards cover the whole search.
     pub fn is_whole(&self) -> bool {
-        // Shares of different sizes have a common measure.
+        // Split all shards to the finest size, so that shards of different sizes can be compared.
         let of = self.shares.iter().map(|share| share.of).max().unwrap_or(1);
         let mut parts: Vec<u64> = self.shares.iter().flat_map(|share| share.parts(of / share.of.max(1))).map(|part| part.index).collect();
         parts.sort_unstable();
@@ -162,10 +162,10 @@ impl Report {
         parts.len() as u64 == of
     }
 
-    /// Takes in what another share of the same search has tried and found.
+    /// Merges in the report of another shard of the same search.
     ///
     /// # Errors
-    /// Why they don't belong together.
+    /// Fails if the reports have different specs or contain the same shard.
     pub fn merge(&mut self, other: Report) -> Result<(), String> {
         if self.question != other.question {
             return Err("these are results of different questions".into());
@@ -177,7 +177,7 @@ impl Report {
         self.shares.sort();
         for level in other.levels {
             match self.levels.iter_mut().find(|own| own.faults == level.faults) {
-                // Every share begins with the run without a fault.
+                // Every shard starts with the same run without faults, so count it once.
                 Some(_) if level.faults == 0 => {}
                 Some(own) => {
                     own.cases += level.cases;
@@ -187,7 +187,7 @@ impl Report {
                 None => self.levels.push(level),
             }
         }
-        // Nobody needs more faults than it takes.
+        // Drop the levels above the first one that breaks the promise.
         if let Some(broken) = self.levels.iter().position(|level| level.tally.broken > 0) {
             self.levels.truncate(broken + 1);
         }

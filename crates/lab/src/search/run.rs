@@ -1,4 +1,5 @@
-//! One run of a search: a copy of the cluster in which faults strike. It goes on until the cluster has healed; then it can be judged.
+//! One run of a search: a copy of the cluster into which faults are injected. The run continues until the cluster has recovered, and the
+//! promise is then checked.
 
 use super::fault::Fault;
 use crate::kafka::record::RecordId;
@@ -10,37 +11,37 @@ use crate::world::command::{Command, When};
 use crate::world::trace::Entry;
 use std::rc::Rc;
 
-/// How long a run goes on at most after its last fault has ended. Producers give up after two minutes.
+/// The longest time that a run continues after its last fault has ended. It exceeds the producers' delivery timeout of two minutes.
 const AFTERWARDS: Micros = 150 * SECOND;
 
 #[derive(Clone, Debug)]
 pub(super) struct Run {
     pub(super) world: World,
-    /// What it does to clients, if the promise is about that.
+    /// The clients' history, tracked only if the promise needs it.
     pub(super) account: Option<Account>,
-    /// The faults that have not ended yet, and until when each lasts.
+    /// The injected faults, each with its end time. Faults that have ended are removed at the next injection.
     pub(super) lasting: Vec<(Rc<Fault>, Micros)>,
-    /// When the clients will have been given everything that they do meanwhile.
+    /// The time at which each `meanwhile` command takes effect.
     pub(super) busy_until: Vec<Micros>,
-    /// When the last fault ends and clients have been given everything.
+    /// When the last fault has ended and the last `meanwhile` command has taken effect.
     calm_at: Micros,
-    /// How much was missing before the first fault.
+    /// The `degradation` of the cluster before the first fault.
     missing: usize,
-    /// How many consumers had nothing to read from then.
+    /// The number of consumers without a position before the first fault.
     idle: usize,
     looked_at: Micros,
-    /// The records that had no answer when it looked last.
+    /// The records that had no outcome at the last check for recovery.
     awaited: Option<Vec<RecordId>>,
 }
 
 impl Run {
-    /// A run that begins now.
+    /// Creates a run that starts at the world's current time.
     pub(super) fn new(world: World, account: Option<Account>) -> Run {
         let (now, missing, idle) = (world.now, world.degradation(), idle(&world));
         Run { world, account, lasting: Vec::new(), busy_until: Vec::new(), calm_at: now, missing, idle, looked_at: now, awaited: None }
     }
 
-    /// Gives clients what they do meanwhile. An error comes with the index of the command.
+    /// Applies the `meanwhile` commands. If one is refused, returns its index and the reason.
     pub(super) fn give(&mut self, meanwhile: &[Command]) -> Result<(), (usize, Refusal)> {
         for (index, command) in meanwhile.iter().enumerate() {
             self.world.apply(command).map_err(|refusal| (index, refusal))?;
@@ -52,7 +53,7 @@ impl Run {
         Ok(())
     }
 
-    /// Takes what has just happened, and tells the account.
+    /// Drains the world's new facts, passes them to the account, and returns them.
     fn hear(&mut self) -> Vec<Entry> {
         let facts = self.world.drain_facts();
         if let Some(account) = &mut self.account {
@@ -61,7 +62,7 @@ impl Run {
         facts
     }
 
-    /// Goes on to a place.
+    /// Runs the simulation up to `when`.
     pub(super) fn go_to(&mut self, when: When) {
         while self.world.is_due_before(when) {
             self.world.step();
@@ -70,7 +71,7 @@ impl Run {
         self.world.idle_to(when.at);
     }
 
-    /// Lets a fault begin now. False if it is not possible: a broker that is down can't be killed.
+    /// Starts a fault now. Returns `false` if that is not possible, such as killing a broker that is already down.
     pub(super) fn strike(&mut self, fault: &Rc<Fault>, lasts: Micros) -> bool {
         if !fault.commands(lasts).all(|command| self.world.apply(&command).is_ok()) {
             return false;
@@ -83,7 +84,7 @@ impl Run {
         true
     }
 
-    /// Goes on for at most so many steps, and shows each to `watch` with the facts that it stated. True once the run is over.
+    /// Runs at most `steps` steps, calling `watch` after each with the facts that it emitted. Returns `true` once the run is over.
     pub(super) fn advance(&mut self, steps: usize, mut watch: impl FnMut(&World, &[Entry])) -> bool {
         for _ in 0..steps {
             let look_at = self.looked_at + SECOND;
@@ -100,7 +101,8 @@ impl Run {
         false
     }
 
-    /// Whether the cluster is as whole as before the first fault, and everything sent before the last look has its answer.
+    /// Whether the run can end: the cluster is as healthy as before the first fault and all records pending at the last check have an
+    /// outcome, or the recovery timeout has passed.
     fn is_over(&mut self) -> bool {
         let now = self.world.now;
         if now < self.calm_at {
@@ -119,7 +121,7 @@ fn unanswered(world: &World) -> Vec<RecordId> {
     running.flat_map(|(node, _)| world.ledger.sends(*node)).filter(|sent| !sent.is_answered()).map(|sent| sent.record).collect()
 }
 
-/// How many consumers have no position. One that was restarted waits for its group, and may then read again what it had read.
+/// Counts the consumers that have no position. A restarted consumer has none until it rejoins its group, and may then read records again.
 fn idle(world: &World) -> usize {
     world.consumers().filter(|(_, consumer)| consumer.client.positions().all(|(_, position)| position.known().is_none())).count()
 }

@@ -1,4 +1,4 @@
-//! Faults at their instants, and what clients do meanwhile: a run that can be shrunk, and told as a scenario.
+//! A schedule of faults and client commands, which can be replayed, shrunk and written as a scenario.
 
 use super::fault::{Fault, Kind};
 use super::instants::order;
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt::Write;
 use std::rc::Rc;
 
-/// A fault that strikes at an instant.
+/// A fault with its injection time and duration.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Strike {
     pub(super) when: When,
@@ -21,33 +21,33 @@ pub(super) struct Strike {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Schedule {
-    /// Given when the search begins; some of it with a delay.
+    /// The commands that are applied when the search begins. Some of them are delayed with `after`.
     pub(super) meanwhile: Vec<Command>,
-    /// In order of time.
+    /// Sorted by injection time.
     pub(super) strikes: Vec<Strike>,
 }
 
-/// A fault of a schedule, to be told.
+/// One fault of a reported run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Step {
-    /// Since the run began.
+    /// The injection time, measured from the start of the run.
     pub at: Micros,
-    /// The command that begins it, such as `kill 1`.
+    /// The command that starts the fault, such as `kill 1`.
     pub line: String,
 }
 
-/// A run that breaks the promise.
+/// A run that the search reports, usually because it breaks the promise.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Found {
-    /// The kinds of its faults, the worst first. So the least of several is the mildest.
+    /// The kinds of the run's faults, most severe first, so that the mildest run sorts first.
     pub kinds: Vec<Kind>,
     pub steps: Vec<Step>,
-    /// The whole run, to be opened like any other.
+    /// A scenario that reproduces the whole run.
     pub scenario: String,
 }
 
 impl Schedule {
-    /// The kinds of its faults, the worst first.
+    /// Returns the kinds of the schedule's faults, most severe first.
     pub(super) fn kinds(&self) -> Vec<Kind> {
         let mut kinds: Vec<Kind> = self.strikes.iter().map(|strike| strike.fault.kind).collect();
         kinds.sort();
@@ -55,7 +55,7 @@ impl Schedule {
         kinds
     }
 
-    /// Runs it up to the last fault. `None` if one of them is not possible.
+    /// Runs the schedule up to its last fault. Returns `None` if a command or a fault cannot be applied.
     pub(super) fn play(&self, base: &Run) -> Option<Run> {
         let mut run = base.clone();
         run.give(&self.meanwhile).ok()?;
@@ -68,7 +68,7 @@ impl Schedule {
         Some(run)
     }
 
-    /// The fewest and mildest steps that do the same, as `breaks` says.
+    /// Simplifies the schedule greedily for as long as `breaks` still returns `true`.
     pub(super) fn shrunk(mut self, world: &World, breaks: impl Fn(&Schedule) -> bool) -> Schedule {
         while let Some(simpler) = self.simpler(world).into_iter().find(|simpler| breaks(simpler)) {
             self = simpler;
@@ -76,7 +76,8 @@ impl Schedule {
         self
     }
 
-    /// Schedules with one step less, one that is milder, or one at a rounder instant.
+    /// Returns the shrinking candidates: schedules with one step removed, one fault made milder, or one injection time rounded up to a
+    /// millisecond.
     fn simpler(&self, world: &World) -> Vec<Schedule> {
         let mut simpler = Vec::new();
         let mut with = |change: &dyn Fn(&mut Schedule)| {
@@ -107,7 +108,7 @@ impl Schedule {
         simpler
     }
 
-    /// Tells it as a scenario that goes on from the question's, promises the same, and ends at `end`.
+    /// Writes the schedule as a scenario that continues the spec's scenario, checks its promise, and ends at `end`.
     pub(super) fn told(&self, question: &Question, begin: When, end: Micros) -> Found {
         let mut text = format!("{}\n", question.scenario.trim_end());
         // Writing into a String cannot fail.

@@ -1,4 +1,4 @@
-//! What clients write while faults strike. Where nobody writes, "no loss found" says little.
+//! Chooses the records that clients write during a search. Without writes, "no loss found" would mean little.
 
 use crate::kafka::metadata::registration::NO_LEADER;
 use crate::kafka::record::{TopicPartition, is_internal};
@@ -8,11 +8,11 @@ use crate::world::{ProducerNode, World};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// How far apart the two records are that a producer sends meanwhile: far enough for two batches, close enough for both to be in flight.
+/// The delay between a producer's two default records: long enough to make two batches, and short enough for both to be in flight at once.
 const APART: Micros = 10 * MILLISECOND;
-/// A producer writes to at most this many topics. Each brings more instants to try.
+/// A producer writes to at most this many topics, because each topic adds injection times to try.
 const MOST_TOPICS: usize = 3;
-/// The keys of a stream. Without keys it would stick to one partition, and the result would depend on which one the producer happened to pick.
+/// The keys of a steady stream. Without keys the producer would stick to one random partition, and the result would depend on that choice.
 const KEYS: &str = "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z";
 
 /// Makes each of the [`senders`] send `count` records a second, spread over the partitions of its topic.
@@ -29,7 +29,7 @@ pub fn has_stream(world: &World) -> bool {
     world.producers().any(|(node, producer)| world.is_up(*node) && producer.rate.is_some())
 }
 
-/// Two records by each sender to each of its partitions.
+/// Returns the default traffic: each sender writes two records to each of its partitions.
 pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
     let sends = |(producer, TopicPartition { topic, partition }): (Rc<str>, TopicPartition)| {
         // A compacted topic refuses records without a key.
@@ -44,8 +44,9 @@ pub(super) fn usual(world: &World, topic: Option<&str>) -> Vec<Command> {
     each.flat_map(sends).collect()
 }
 
-/// Who writes where while faults strike: of the producers that run, the first with each `acks`, because others lose what these lose. Unless a
-/// topic is chosen, each goes on where it has sent its latest record. One that has sent nothing writes to the most fragile topics.
+/// Returns the producers that write during a search, each with its partitions. Only the first running producer with each `acks` value is
+/// used, because the others would lose records in the same way. Unless `topic` is given, a producer writes to the partition of its latest
+/// record or, if it has sent none, to the topics with the smallest ISRs.
 pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPartition>)> {
     let mut known = BTreeSet::new();
     let running = world.producers().filter(|(node, producer)| world.is_up(**node) && known.insert(producer.client.config().acks));
@@ -57,32 +58,33 @@ pub fn senders(world: &World, topic: Option<&str>) -> Vec<(Rc<str>, Vec<TopicPar
     running.map(sends).filter(|(_, partitions)| !partitions.is_empty()).collect()
 }
 
-/// Whether faults can lose something: there are acknowledged records, or somebody will write.
+/// Whether a fault could lose data: acknowledged records exist, or a producer will write during the search.
 pub fn has_something_to_lose(world: &World) -> bool {
     let topics = world.metadata().into_iter().flat_map(|image| image.topics.keys());
     !senders(world, None).is_empty()
         || topics.flat_map(|topic| world.partitions(topic)).any(|partition| world.ledger.acknowledged(&partition) > 0)
 }
 
-/// The topics of applications.
+/// Iterates over the non-internal topics.
 pub fn topics(world: &World) -> impl Iterator<Item = &Rc<str>> {
     world.metadata().into_iter().flat_map(|image| image.topics.keys()).filter(|topic| !is_internal(topic))
 }
 
-/// How many replicas are in sync, and the partition of a topic that has the fewest. Those without a leader take no records, and come last.
+/// Returns the ISR size and id of the topic's partition with the smallest ISR. Leaderless partitions rank last, because they accept no
+/// records.
 fn weakest(world: &World, topic: &str) -> Option<(usize, TopicPartition)> {
     let (topic, of) = world.metadata()?.topics.iter().find(|(name, _)| ***name == *topic)?;
     let in_sync = of.partitions.iter().map(|partition| if partition.leader == NO_LEADER { usize::MAX } else { partition.isr.len() });
     in_sync.zip(0..).min().map(|(in_sync, index)| (in_sync, TopicPartition::new(topic, index)))
 }
 
-/// One partition each of the topics with the fewest replicas in sync.
+/// Returns one partition from each of the topics with the smallest ISRs.
 fn most_fragile(world: &World) -> Vec<TopicPartition> {
     let all: BTreeSet<_> = topics(world).filter_map(|topic| weakest(world, topic)).collect();
     all.into_iter().take(MOST_TOPICS).map(|(_, partition)| partition).collect()
 }
 
-/// The topics that none of these commands writes to, and no steady stream.
+/// Returns the topics that neither these commands nor a steady stream write to.
 pub(super) fn other_topics(world: &World, meanwhile: &[Command]) -> Vec<String> {
     let streams = world.producers().filter_map(|(_, producer)| Some(&producer.rate.as_ref()?.send));
     let sends: Vec<&Send> = meanwhile.iter().filter_map(send_of).chain(streams).collect();

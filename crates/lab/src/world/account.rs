@@ -1,6 +1,8 @@
-//! The account of a run: how long each client waited for an ack or for records, and what was refused, given up, lost, stored or read twice.
+//! Accounts for the client impact of a run: how long each client waited for acks or records, and which records were rejected, failed, lost,
+//! stored twice or read twice.
 //!
-//! It observes a world from outside: it begins at any instant, and is told the facts from then on. Whatever concludes how a run went asks here.
+//! An [`Account`] observes a world without changing it. It can start at any instant and receives the facts from then on. All evaluations of
+//! a run are based on it.
 
 mod history;
 mod holes;
@@ -11,7 +13,6 @@ mod report;
 pub use lane::Lane;
 pub use report::{Again, Case, Client, ClientReport, Report, Seen, Tally, Wait, Worst};
 
-use crate::kafka::protocol::Api;
 use super::World;
 use super::command::Subscription;
 use super::fate::OffsetAndEpoch;
@@ -21,6 +22,7 @@ use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::{Fact, ShareChange};
 use crate::kafka::log::Log;
 use crate::kafka::metadata::registration::NO_LEADER;
+use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordId, TopicPartition, is_internal};
 use crate::sim::{Micros, NodeId, SortedMap};
 use history::{FactAt, History};
@@ -30,22 +32,22 @@ use report::longest;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
-/// The order of so many keys is followed for each reader; of others nothing is said.
+/// Ordering is checked for at most this many keys per reader. Further keys are not checked.
 const MOST_KEYS: usize = 1_000;
-/// Of so many records that a partition's readers have yet to read, the keys are known.
+/// Keys are kept for this many unread records per partition.
 const MOST_STORED: usize = 10_000;
 
-/// A record without an answer.
+/// A sent record that has been neither acknowledged nor failed.
 #[derive(Clone, Debug)]
 struct Open {
     partition: TopicPartition,
     key: Option<Rc<str>>,
     since: Micros,
-    /// Whether a leader has appended it.
+    /// Whether a leader has appended the record.
     is_stored: bool,
 }
 
-/// A record with a key that somebody has yet to read.
+/// A record with a key that at least one reader has not read yet.
 #[derive(Clone, Debug)]
 struct Keyed {
     offset: i64,
@@ -53,45 +55,46 @@ struct Keyed {
     key: Rc<str>,
 }
 
-/// What a client from outside writes to a partition. Its requests are seen, but not the records that wait inside it.
+/// The writes of an external client to one partition. Only its requests are visible, not the records buffered in the client.
 #[derive(Clone, Debug, Default)]
 struct Writes {
-    /// How many batches have no answer.
+    /// The number of batches without a response.
     open: u32,
-    /// Since when it has waited for an ack, and got none.
+    /// When the client started waiting for an ack, if it is still waiting.
     waits_since: Option<Micros>,
-    /// When its connection to the leader broke, until it sends again.
+    /// When the client's connection to the leader broke. Cleared by its next send.
     cut_off_at: Option<Micros>,
 }
 
+/// The progress of a consumer or group in one partition.
 #[derive(Clone, Debug, Default)]
 struct Reader {
-    /// Since when it is there.
+    /// When this reader started reading the partition.
     since: Micros,
-    /// It has left after it had read everything, and wants nothing more.
+    /// Whether the group left after reading everything, so that new records do not count as unread.
     is_done: bool,
-    /// Where it reads on; `None` until its position is known.
+    /// The next offset to read, or `None` until the position is known.
     next: Option<i64>,
-    /// The offset after the furthest that was ever read.
+    /// One past the highest offset ever read.
     read_to: i64,
-    /// Since when there has been something to read, and nothing was read.
+    /// Since when records have been available without any being read.
     waits_since: Option<Micros>,
-    /// What its group has committed.
+    /// The group's committed offset.
     committed: i64,
-    /// Who read last, and when.
+    /// The consumer that read most recently, and when.
     last: Option<(NodeId, Micros)>,
-    /// The member that got the partition last.
+    /// The member to which the partition was most recently assigned.
     owner: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Partition {
-    /// The end of the leader's log. Records before it wait to be read, even if they are not committed yet.
+    /// The leader's log end offset. Records below it count as available to read, even if they are not committed yet.
     end: i64,
     leader_epoch: i32,
     leader: Option<NodeId>,
     readers: SortedMap<Client, Reader>,
-    /// The latest record that each producer got an ack for, by its number, and its offset.
+    /// The number and offset of each producer's latest acknowledged record.
     latest: SortedMap<NodeId, (u32, i64)>,
     keyed: VecDeque<Keyed>,
     history: History,
@@ -104,23 +107,24 @@ impl Reader {
     }
 }
 
+/// Collects the client impact of a run from its facts. [`Account::report`] summarizes it.
 #[derive(Clone, Debug, Default)]
 pub struct Account {
     since: Micros,
     open: SortedMap<RecordId, Open>,
     partitions: SortedMap<TopicPartition, Partition>,
     clients: SortedMap<Client, Tally>,
-    /// The groups that a consumer is a member of, the latest last. Programs outside that share a client id can have several.
+    /// The groups of each consumer, most recently joined last. External clients that share a client id can be in several.
     groups: SortedMap<NodeId, Vec<Rc<str>>>,
-    /// Programs outside, and what they write.
+    /// The external clients.
     outside: BTreeSet<NodeId>,
     writes: SortedMap<(NodeId, TopicPartition), Writes>,
     /// How often each client got each error.
     errors: SortedMap<(&'static str, NodeId), u64>,
-    /// Partitions for which the controller has no leader, and since when.
+    /// The partitions that have no leader according to the controller, and since when.
     offline: SortedMap<TopicPartition, FactAt>,
     leaders: Leaders,
-    /// The group that a member has just left on its own.
+    /// The group that a member has just left voluntarily.
     left: Option<Rc<str>>,
     worst: Worst,
     acks: Lane,
@@ -129,17 +133,18 @@ pub struct Account {
     is_untold: bool,
     /// Share groups, in which several members read a partition.
     shared: Vec<Rc<str>>,
-    /// The latest record that each reader got of a key, by producer.
+    /// For each reader, the highest record number read per producer and key.
     order: SortedMap<Client, BTreeMap<(i32, Rc<str>), u32>>,
     holes: Holes,
-    /// What was lost after an ack, lost after a read, and stored again, before.
+    /// The records that were already lost after an ack when the account began. The next two fields hold those already lost after a read or
+    /// stored twice.
     lost_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     read_before: Vec<(TopicPartition, OffsetAndEpoch)>,
     stored_before: Vec<(TopicPartition, OffsetAndEpoch)>,
 }
 
 impl Account {
-    /// Begins at this instant, with everybody who writes or reads now.
+    /// Starts an account at the world's current instant, with all clients that are producing or consuming.
     pub fn begin(world: &World) -> Account {
         let stored_before = world.ledger.stored_again().map(|(partition, position)| (partition.clone(), position)).collect();
         let read_before = world.ledger.lost_after_read().map(|(partition, position)| (partition.clone(), position)).collect();
@@ -202,7 +207,7 @@ impl Account {
         account
     }
 
-    /// Begins with a consumer that reads a partition, unless its position is not known yet.
+    /// Registers a consumer's initial position in a partition, if the position is known.
     fn reads_on(&mut self, world: &World, node: NodeId, partition: &TopicPartition, next: Option<i64>) {
         let Some(next) = next else { return };
         for client in self.readers_of(node, partition, next) {
@@ -226,7 +231,7 @@ impl Account {
         }
     }
 
-    /// A partition as it is when this account first meets it.
+    /// The state of a partition, initialized from the world on first use.
     fn partition(&mut self, world: &World, partition: &TopicPartition) -> &mut Partition {
         if !self.partitions.contains_key(partition) {
             let registered = world.metadata().and_then(|image| image.partition(partition));
@@ -238,10 +243,10 @@ impl Account {
         self.partitions.entry(partition.clone()).or_default()
     }
 
-    /// As whom a consumer reads from an offset: for itself and, if it is a member of one, for its group.
+    /// The readers that a read from `offset` counts for: the consumer itself and its group, if it has one.
     fn readers_of(&self, consumer: NodeId, partition: &TopicPartition, offset: i64) -> impl Iterator<Item = Client> + use<> {
         let groups = self.groups.get(&consumer).map_or(&[][..], Vec::as_slice);
-        // Of several groups, it is the one that has this partition and goes on there.
+        // Among several groups, prefer the one in which the consumer owns this partition and continues at this offset.
         let fits = |group: &&Rc<str>| {
             let reader = self.partitions.get(partition).and_then(|of| of.readers.get(&Client::Group((*group).clone())));
             let next = reader.filter(|reader| reader.owner == Some(consumer)).map(|reader| reader.next);
@@ -260,13 +265,13 @@ impl Account {
         *self.errors.entry((error, client)).or_default() += 1;
     }
 
-    /// Takes in the latest facts of a world, which it has just handed out.
+    /// Processes the facts that have just been drained from `world`.
     pub fn hear_latest(&mut self, world: &World, facts: &[Entry]) {
         let first = world.fact_count - facts.len() as u64;
         (first..).zip(facts).for_each(|(number, entry)| self.hear(number, entry));
     }
 
-    /// Takes in the next fact of the run, with its number.
+    /// Processes the next fact of the run. `number` is its number in the run.
     pub fn hear(&mut self, number: u64, entry: &Entry) {
         let (at, node) = (entry.at, entry.node);
         self.holes.hear(number, entry);
@@ -280,7 +285,7 @@ impl Account {
                 self.open.remove(record);
                 match offset {
                     Some(offset) => self.acknowledged(number, node, partition, (record.number, *offset), (*sent_at, at)),
-                    // With acks=0 there is no ack, so nobody waits for one.
+                    // With acks=0 the producer does not wait for an ack.
                     None => self.clients.entry(Client::Producer(node)).or_default().unasked += 1,
                 }
             }
@@ -304,13 +309,13 @@ impl Account {
                     let writes = self.writes.entry((node, partition.clone())).or_default();
                     writes.open = writes.open.saturating_sub(1);
                     let since = writes.waits_since.unwrap_or(at);
-                    // Clients send again what may still be stored, and wait for that.
+                    // After a retriable error the client retries the batch, so its wait continues.
                     if writes.open == 0 && error.is_some_and(|error| !error.is_retriable()) {
                         writes.waits_since = None;
                     }
                     self.answered(node, Some(partition), since, at, |_| {});
                 }
-                // The fact about the connection counts for all requests that were on it.
+                // A network error is counted once for the `ConnectionLost` fact, not for each request on the connection.
                 if let Some(error) = error.filter(|error| *error != ErrorCode::NetworkException) {
                     self.saw(node, error.name());
                 }
@@ -352,7 +357,7 @@ impl Account {
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, records, .. } if !is_internal(&partition.topic) => {
                 let of = self.partitions.entry(partition.clone()).or_default();
                 let (offsets, stored) = ((*base_offset, *last_offset), FactAt { at, fact: number });
-                // A deposed leader goes on until it hears of that, and nobody will read what it appends.
+                // A deposed leader keeps appending until it learns of the election, and those records are never read.
                 if *leader_epoch < of.leader_epoch {
                     of.history.append_in_vain(*leader_epoch, offsets, stored);
                 } else {
@@ -414,14 +419,14 @@ impl Account {
         }
     }
 
-    /// A partition has a leader again.
+    /// Records that a partition has a leader again.
     fn online(&mut self, at: Micros, partition: &TopicPartition) {
         if let Some(since) = self.offline.remove(partition) {
             Case::keep_longest(&mut self.worst.offline, offline_case(partition, since, at));
         }
     }
 
-    /// The last member of a group has left on its own. If it had read everything, the group is done.
+    /// Handles the last member leaving a group voluntarily. The group is done with each partition that it has fully read.
     fn finished(&mut self, group: &Rc<str>) {
         let client = Client::Group(group.clone());
         for (_, of) in self.partitions.iter_mut() {
@@ -431,10 +436,10 @@ impl Account {
         }
     }
 
-    /// `latest` is the record's number and offset, `waited` from when until when its producer waited.
+    /// `latest` is the record's number and offset, and `waited` is the start and end of the producer's wait.
     fn acknowledged(&mut self, fact: u64, node: NodeId, partition: &TopicPartition, latest: (u32, i64), waited: (Micros, Micros)) {
         let known = self.partitions.entry(partition.clone()).or_default().latest.entry(node).or_insert(latest);
-        // The ack of a record that was sent again can come after those of later ones.
+        // The ack of a retried record can arrive after the acks of later records.
         let is_later = latest.0 > known.0;
         let is_misplaced = latest.0 != known.0 && is_later != (latest.1 > known.1);
         if is_misplaced && self.worst.out_of_order.is_none() {
@@ -451,7 +456,7 @@ impl Account {
         });
     }
 
-    /// A producer knows what became of a record.
+    /// Records that a producer's wait ended with an ack or an error, and applies `count` to the producer's and the partition's tally.
     fn answered(&mut self, node: NodeId, partition: Option<&TopicPartition>, sent_at: Micros, at: Micros, count: impl Fn(&mut Tally)) {
         let from = sent_at.max(self.since);
         self.acks.stands_still(Wait { partition: partition.cloned(), from, to: at });
@@ -470,17 +475,17 @@ impl Account {
         for (offset, record) in (base_offset..).zip(records) {
             let Some(open) = self.open.get_mut(record).filter(|open| !open.is_stored) else { continue };
             if let Some(key) = open.key.clone().filter(|_| of.keyed.len() < MOST_STORED) {
-                // The same record once more is no disorder.
+                // A duplicate of a record does not count as out of order.
                 open.is_stored = true;
                 of.keyed.push_back(Keyed { offset, record: *record, key });
             }
         }
     }
 
-    /// A new leader's log ends here: records of the last one that it lacks have to be sent again.
+    /// Handles a new leader whose log ends at `end`. The previous leader's records from that offset on have to be resent.
     fn new_leader(&mut self, partition: &TopicPartition, leader_epoch: i32, end: i64) {
         let of = self.partitions.entry(partition.clone()).or_default();
-        // A broker that was paused takes over although its epoch has ended.
+        // A broker that was paused can become leader for an epoch that has already ended.
         if leader_epoch < of.leader_epoch {
             return;
         }
@@ -496,7 +501,7 @@ impl Account {
         }
     }
 
-    /// Whether each reader of a partition has something to read.
+    /// Starts or ends the wait of each reader of a partition, depending on whether it has unread records.
     fn look_for_more(&mut self, at: Micros, partition: &TopicPartition) {
         let Some(of) = self.partitions.get_mut(partition) else { return };
         for (client, reader) in of.readers.iter_mut() {
@@ -543,7 +548,8 @@ impl Account {
             if is_group || !is_member {
                 of.tally.read += records;
             }
-            // After a commit it was somebody's wish: offsets were reset. In a share group its leader counts the deliveries.
+            // Rereading below the committed offset means that the offsets were reset on purpose. For a share group, the leader counts
+            // redeliveries.
             let is_counted = matches!(&client, Client::Group(group) if !self.shared.contains(group));
             if let (true, Some((before, before_at))) = (is_counted && first < read_to, before)
                 && committed <= first
@@ -586,7 +592,7 @@ impl Account {
         self.look_for_more(at, partition);
     }
 
-    /// A consumer reads on at another offset: behind what it passes over, or where its position was `reset` to.
+    /// Moves a consumer's position to `to`, either past skipped offsets or because the position was `reset`.
     fn go_to(&mut self, at: Micros, node: NodeId, partition: &TopicPartition, (from, to): (i64, i64), reset: bool) {
         let readers: Vec<Client> = self.readers_of(node, partition, from).collect();
         let of = self.partitions.entry(partition.clone()).or_default();
@@ -622,7 +628,7 @@ impl Account {
         }
     }
 
-    /// A consumer no longer reads these partitions. Its group does.
+    /// Stops tracking the consumer on the matching partitions. Its group remains a reader of them.
     fn release(&mut self, at: Micros, node: NodeId, which: impl Fn(&TopicPartition) -> bool) {
         let client = Client::Consumer(node);
         for (partition, of) in self.partitions.iter_mut().filter(|(partition, _)| which(partition)) {
@@ -632,12 +638,12 @@ impl Account {
         }
     }
 
-    /// How it went until now.
+    /// The report up to the world's current time.
     pub fn report(&self, world: &World) -> Report {
         self.report_until(world, world.now)
     }
 
-    /// How it went until an instant before which nothing more happens. Who still waits has waited until then.
+    /// The report up to `now`, assuming that nothing else happens before then. Ongoing waits are counted until `now`.
     pub fn report_until(&self, world: &World, now: Micros) -> Report {
         let (mut clients, mut acks) = (self.clients.clone(), self.acks.clone());
         let mut partitions: SortedMap<TopicPartition, Tally> =
@@ -725,7 +731,7 @@ impl Account {
         });
         let seen = |((error, client), count): (&(&'static str, NodeId), &u64)| {
             let library = world.outside_client(*client).and_then(|outside| outside.library.as_ref());
-            // No error code travels over a broken connection: each library has a name of its own for that.
+            // A broken connection has no error code, so use the name that the client library gives it.
             let own = library.filter(|_| *error == ErrorCode::NetworkException.name()).and_then(Library::broken_connection);
             Seen { error: own.unwrap_or(error), client: world.name(*client), count: *count }
         };
@@ -747,37 +753,37 @@ impl Account {
         }
     }
 
-    /// The case of a record, from the moment that its partition's history knows.
+    /// Builds the `WorstCase` for a record, at the fact that `when` finds in its partition's history, or else at `now`.
     fn case(&self, partition: &TopicPartition, offset: i64, now: Micros, when: impl Fn(&History) -> Option<FactAt>) -> Case {
         let moment = self.partitions.get(partition).and_then(|of| when(&of.history));
         let at = moment.map_or(now, |moment| moment.at);
         Case { partition: partition.clone(), offset, reader: None, from: at, to: at, fact: moment.map(|moment| moment.fact) }
     }
 
-    /// Whether a group, or a consumer without one, has something to read.
+    /// Whether any group, or any consumer without a group, has unread records.
     pub fn has_unread(&self) -> bool {
         let mut readers = self.partitions.values().flat_map(|of| &of.readers);
         readers.any(|(client, reader)| reader.waits_since.is_some() && is_independent(&self.groups, client))
     }
 
-    /// Whether a partition has no leader.
+    /// Whether any partition has no leader.
     pub fn has_offline(&self) -> bool {
         !self.offline.is_empty()
     }
 
-    /// Whether somebody has waited since before this instant, for an ack or with something to read.
+    /// Whether any client has been waiting since before `at`, for an ack or with unread records.
     pub fn has_waited_since(&self, at: Micros) -> bool {
         self.open.values().any(|open| open.since < at)
             || self.partitions.values().flat_map(|of| of.readers.values()).any(|reader| reader.waits_since.is_some_and(|since| since < at))
     }
 }
 
-/// A time in which a partition had no leader.
+/// Builds the `WorstCase` for an interval in which a partition had no leader.
 fn offline_case(partition: &TopicPartition, since: FactAt, to: Micros) -> Case {
     Case { partition: partition.clone(), offset: -1, reader: None, from: since.at, to, fact: Some(since.fact) }
 }
 
-/// Whether a client reads for itself, and not for a group.
+/// Whether a reader is a group or a consumer without a group, as opposed to a group member.
 fn is_independent(groups: &SortedMap<NodeId, Vec<Rc<str>>>, client: &Client) -> bool {
     !matches!(client, Client::Consumer(node) if groups.contains_key(node))
 }
@@ -802,7 +808,7 @@ pub fn lost(world: &World) -> Vec<(TopicPartition, OffsetAndEpoch)> {
     lost
 }
 
-/// Counts a time without a read, for its reader and, unless a group counts it too, for its partition.
+/// Records an interval with unread records for the reader and, unless its group already counts it, for the partition.
 fn note_unread(
     clients: &mut SortedMap<Client, Tally>,
     reads: &mut Lane,

@@ -1,4 +1,4 @@
-//! Who waits for which command: what each waits for, and what it answers.
+//! Tracks pending commands: the condition on which each completes, and its output.
 
 use super::cluster::Cluster;
 use super::cluster::apply::{CommandId, Refusal};
@@ -12,12 +12,12 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::rc::Rc;
 
-/// When a new ZooKeeper cluster is ready.
+/// The time until the controller of a new ZooKeeper cluster has first checked for preferred leaders, after which the cluster is ready.
 const FIRST_BALANCE: Micros = 6 * SECOND;
-/// How many records each producer keeps for a later `await`.
+/// How many records are kept per producer for a later `await`.
 const KEPT_RECORDS: usize = 1_000;
 
-/// How a record's send ended.
+/// The result of sending a record.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Outcome {
     /// `offset` is `None` with acks=0.
@@ -44,51 +44,51 @@ impl fmt::Display for Outcome {
 /// Records in the order in which they were sent, each with its outcome once there is one.
 type Records = Vec<(RecordId, Option<Outcome>)>;
 
-/// What a command waits for.
+/// The condition on which a command completes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Pending {
-    /// These brokers are active, or the deadline has passed. A new cluster has none.
+    /// These brokers are active, or the deadline has passed. A new cluster has no deadline.
     Active { brokers: Vec<i32>, since: Micros, deadline: Option<Micros> },
-    /// The admin client has an answer.
+    /// The admin client's call has completed.
     Admin { id: u64 },
-    /// Each of several records, sent one after the other, has an outcome.
+    /// All `count` records, sent one after another, have an outcome.
     Produce { node: NodeId, send: Send, count: u32, records: Records },
-    /// Nothing: a later `await` asks for these records.
+    /// Completes immediately. The records are kept for a later `await`.
     Sent { node: NodeId, records: Records },
-    /// The records sent before have outcomes.
+    /// All previously sent records have an outcome.
     Await { node: NodeId, records: Records },
-    /// A consumer's commit has ended.
+    /// A consumer's commit has completed.
     Commit { node: NodeId },
-    /// A consumer knows all its positions, which then go into the producer's transaction.
+    /// A consumer knows all its positions, which are then added to the producer's transaction.
     Positions { node: NodeId, producer: Rc<str>, consumer: Rc<str>, epoch: Option<i32>, until: Micros },
-    /// A call of a transactional producer has ended, or taken `max.block.ms`.
+    /// A call of a transactional producer has completed or exceeded `max.block.ms`.
     Transaction { node: NodeId, call: u64, deadline: Micros },
-    /// A share consumer's answers have arrived.
+    /// A share consumer's acknowledgements have completed.
     Acknowledge { node: NodeId },
-    /// The process has ended.
+    /// The process has exited.
     Stop { node: NodeId },
-    /// This instant has come.
+    /// The clock has reached `until`.
     Wait { until: Micros },
-    /// What these commands waited for has occurred.
+    /// The deferred commands with these ids have finished.
     Later { ids: Vec<u64> },
-    /// The answer is known and due at `at`.
+    /// The output is known, and becomes available at `at`.
     Answered { answer: Vec<String>, at: Micros },
 }
 
-/// The commands without an answer yet, and the answers that nobody has taken.
+/// The pending commands, and the output of completed commands that has not been taken yet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Answers {
     /// How many commands have been accepted.
     commands: u64,
     pending: SortedMap<u64, Pending>,
-    /// All others have an empty one.
+    /// The non-empty outputs. A completed command that is missing here has empty output.
     done: SortedMap<u64, Vec<String>>,
-    /// Records of `send` that no `await` has asked for yet, by their producers.
+    /// The records of `send` commands that no `await` has claimed yet, by producer.
     sent: SortedMap<NodeId, Records>,
 }
 
 impl Answers {
-    /// The number of the next command.
+    /// The id of the next command.
     pub(super) fn next_id(&self) -> u64 {
         self.commands + 1
     }
@@ -102,13 +102,13 @@ impl Answers {
         self.pending.len()
     }
 
-    /// Whether a record was sent by `send` and is remembered.
+    /// Whether a record was sent by `send` and is still tracked.
     pub(super) fn has_sent(&self, record: RecordId) -> bool {
         let records = self.sent.get(&NodeId(record.producer));
         records.is_some_and(|records| records.binary_search_by_key(&record, |(id, _)| *id).is_ok())
     }
 
-    /// Gives a command to the cluster, and says what it waits for.
+    /// Applies a command to the cluster and returns its completion condition, if it has one.
     pub(super) fn give(&mut self, command: &Command, cluster: &mut Cluster) -> Result<Option<Pending>, Refusal> {
         Ok(match cluster.apply(command)? {
             Some(Pending::Sent { node, records }) => {
@@ -124,7 +124,7 @@ impl Answers {
         })
     }
 
-    /// Waits for what an accepted command waits for; without that, it has its answer.
+    /// Registers an accepted command. Without a `pending` condition, it completes immediately with `answer`.
     pub(super) fn accept(&mut self, id: u64, pending: Option<Pending>, answer: Vec<String>, cluster: &mut Cluster) {
         self.commands = id;
         match pending {
@@ -144,7 +144,7 @@ impl Answers {
         }
     }
 
-    /// Takes in how a record's send ended, if a fact says so.
+    /// Records the outcome of a send, if the fact reports one.
     pub(super) fn hear(&mut self, fact: &Fact) {
         let (Fact::RecordAcknowledged { record, .. } | Fact::RecordFailed { record, .. }) = fact else { return };
         for (_, pending) in self.pending.iter_mut() {
@@ -161,7 +161,7 @@ impl Answers {
         }
     }
 
-    /// Finishes the commands that have what they waited for.
+    /// Completes the commands whose conditions are met.
     pub(super) fn check(&mut self, cluster: &mut Cluster, later: &Later) {
         let ids: Vec<u64> = self.pending.keys().copied().collect();
         for id in ids {
@@ -176,13 +176,13 @@ impl Answers {
 }
 
 fn note(records: &mut Records, record: RecordId, fact: &Fact) {
-    // Records are sorted: their ids count up.
+    // The records are sorted, because their ids increase.
     if let Ok(at) = records.binary_search_by_key(&record, |(id, _)| *id) {
         records[at].1 = outcome(fact);
     }
 }
 
-/// How a record's send ended, if the fact says so.
+/// The outcome of a send, if the fact reports one.
 fn outcome(fact: &Fact) -> Option<Outcome> {
     match fact {
         Fact::RecordAcknowledged { partition, offset, .. } => Some(Outcome::Acknowledged { partition: partition.clone(), offset: *offset }),
@@ -191,14 +191,14 @@ fn outcome(fact: &Fact) -> Option<Outcome> {
     }
 }
 
-/// The line that says how all these records ended, once all have.
+/// The output line with the outcomes of all records, or `None` while an outcome is missing.
 fn line(records: &Records) -> Option<Vec<String>> {
     let outcomes: Option<Vec<String>> = records.iter().map(|(_, outcome)| Some(outcome.as_ref()?.to_string())).collect();
     Some(Some(outcomes?.join(" ")).filter(|line| !line.is_empty()).into_iter().collect())
 }
 
 impl Pending {
-    /// When to check again even if nothing happens.
+    /// The time at which the condition must be checked even if no event occurs.
     fn check_at(&self) -> Option<Micros> {
         match self {
             Pending::Wait { until } => Some(*until),
@@ -209,7 +209,7 @@ impl Pending {
         }
     }
 
-    /// The command's answer, if it has what it waited for.
+    /// The command's output, if its condition is met.
     fn check(&mut self, cluster: &mut Cluster, later: &Later) -> Option<Vec<String>> {
         let now = cluster.now;
         let done = |is_done: bool| is_done.then(Vec::new);

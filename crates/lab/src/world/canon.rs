@@ -1,4 +1,5 @@
-//! A canonical line for every fact and a fingerprint for every cluster. The command line prints them, and runs are compared by them.
+//! A canonical text line for every fact, and a fingerprint for every cluster. The command line prints them, and they are used to compare
+//! runs.
 
 use super::print::{FaultText, Span};
 use super::trace::Entry;
@@ -11,7 +12,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::rc::Rc;
 
-/// An instant in seconds since the world began: `12.000345`.
+/// Displays an instant as seconds since the start of the run: `12.000345`.
 pub struct Instant(pub Micros);
 
 impl fmt::Display for Instant {
@@ -241,7 +242,9 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
         Fact::DataLost { partition, from, to } => write!(f, "DataLost {partition} from={from} to={to}"),
         Fact::DirectoryFailed { broker, directory } => write!(f, "DirectoryFailed broker={broker} directory={directory}"),
         Fact::DiskSlowed { latency } => write!(f, "DiskSlowed latency={}", Span(*latency)),
-        Fact::FaultInjected { api, client, fault } => write!(f, "FaultInjected {} api={api} client={}", FaultText(*fault), cluster.name(*client)),
+        Fact::FaultInjected { api, client, fault } => {
+            write!(f, "FaultInjected {} api={api} client={}", FaultText(*fault), cluster.name(*client))
+        }
         Fact::Paused => f.write_str("Paused"),
         Fact::Resumed => f.write_str("Resumed"),
         Fact::LinkCut { from, to, both_ways } => {
@@ -255,7 +258,7 @@ fn write_fact(cluster: &Cluster, fact: &Fact, f: &mut String) {
     };
 }
 
-/// All of a world that has a canonical line: what [`state`] prints, and the facts not drained yet.
+/// The canonical text of a world: the output of [`state`], and the facts not drained yet.
 pub fn text(world: &World) -> String {
     let mut text = format!("step={} now={} stated={}\n{}", world.step, Instant(world.now), world.fact_count, state(world));
     for entry in &world.facts {
@@ -265,7 +268,7 @@ pub fn text(world: &World) -> String {
     text
 }
 
-/// Brokers, partitions, logs, groups and links.
+/// The canonical text of the brokers, partitions, logs, groups and links.
 pub fn state(world: &World) -> String {
     let mut text = String::new();
     let mut put = |lines: Vec<String>| {
@@ -280,7 +283,7 @@ pub fn state(world: &World) -> String {
         for (topic, image) in &image.topics {
             put(describe::describe(world, &super::command::Describe::Topic(topic.clone())));
             for partition in 0..image.partitions.len() as i32 {
-                // Replays have not all records of stock clients.
+                // Do not decode the records of stock clients, because recordings omit most of them.
                 put(describe::describe_log(world, &TopicPartition::new(topic, partition), false));
             }
         }

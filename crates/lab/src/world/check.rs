@@ -1,4 +1,4 @@
-//! The invariants that must hold in every cluster, whatever fails, and a checker that says which event broke which.
+//! The invariants that must hold in every cluster under any fault, and a checker that reports which event violated which invariant.
 
 mod groups;
 mod quorum;
@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;
 
-/// What must always hold.
+/// A property that must always hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Invariant {
     /// If two logs have a batch with the same offset and leader epoch, all batches before it are equal too.
@@ -49,13 +49,13 @@ pub enum Invariant {
     OneOwner,
     /// A member of a group never commits an offset that no consumer could have reached.
     OffsetWithinLog,
-    /// The records of an idempotent producer stand in the log in the order in which they were sent.
+    /// The records of an idempotent producer appear in the log in the order in which they were sent.
     InOrder,
     /// A consumer with `read_committed` gets every record of committed transactions, and none of an aborted or undecided one.
     OnlyCommitted,
-    /// A transaction that no coordinator knows doesn't hold readers back.
+    /// No transaction that is unknown to every coordinator holds back the last stable offset.
     NoHangingTransaction,
-    /// A leader never gives a record to two members of a share group at a time.
+    /// A leader never lets two members of a share group hold the same record at the same time.
     OneMemberPerRecord,
     /// Two controllers never lead the quorum in the same epoch.
     OneQuorumLeaderPerEpoch,
@@ -63,15 +63,15 @@ pub enum Invariant {
     MetadataCommitted,
 }
 
-/// A broken invariant.
+/// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub invariant: Invariant,
     pub partition: TopicPartition,
     pub found: String,
-    /// The number of steps done.
+    /// The simulation step at which the violation was found.
     pub step: u64,
-    /// The canonical line of the fact that broke it; empty if it was found after the cluster had settled.
+    /// The canonical line of the fact that caused the violation, or empty if the violation was not found by checking a fact.
     pub event: String,
 }
 
@@ -82,7 +82,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// What the checker remembers of a partition.
+/// The checker's state for one partition.
 #[derive(Clone, Debug, Default)]
 struct Memory {
     leader_epoch: i32,
@@ -95,7 +95,8 @@ struct Memory {
     /// Whether committed records may be lost, because of an unclean election or `min.insync.replicas` below 2.
     may_lose: bool,
     acknowledged: Vec<(i64, RecordId)>,
-    /// Brokers that lost data, with the incarnation that did, until the controller learns of it from the next registration.
+    /// Brokers that lost data, each with its incarnation at the time. An entry is removed when the controller learns of the loss from the
+    /// next registration.
     lost: Vec<(i32, u64)>,
 }
 
@@ -105,7 +106,7 @@ pub struct Checker {
     partitions: SortedMap<(TopicId, i32), Memory>,
     quorum: QuorumMemory,
     shares: ShareMemory,
-    /// Topics that were deleted. If they are created again, members may still commit how far they had read the former ones.
+    /// Deleted topics. If such a topic is recreated, members may still commit offsets from the deleted topic.
     deleted: BTreeSet<Topic>,
 }
 
@@ -117,6 +118,9 @@ impl Checker {
     }
 
     /// Checks the facts of the last step. The cost depends on what has changed, not on the size of the cluster.
+    ///
+    /// # Errors
+    /// Returns the first violation found.
     pub fn check(&mut self, cluster: &Cluster, facts: &[Entry]) -> Result<(), Violation> {
         let metadata = |(invariant, found), event| {
             let partition = TopicPartition::new(&"__cluster_metadata".into(), 0);
@@ -264,7 +268,7 @@ impl Checker {
         }
     }
 
-    /// The controller has learned from a registration that the broker's last process may have lost data.
+    /// Handles a registration, from which the controller learns that the broker's previous incarnation may have lost data.
     fn note_registration(&mut self, cluster: &Cluster, broker: i32) {
         let Some(registered) = cluster.metadata().and_then(|m| m.brokers.get(&broker)) else { return };
         for (_, memory) in &mut self.partitions {
@@ -272,7 +276,10 @@ impl Checker {
         }
     }
 
-    /// Checks what must hold once all faults have ended and the cluster has settled.
+    /// Checks the invariants that must hold once all faults have ended and the cluster has recovered.
+    ///
+    /// # Errors
+    /// Returns the first violation found.
     pub fn check_settled(&self, cluster: &Cluster) -> Result<(), Violation> {
         let Some(image) = cluster.metadata() else { return Ok(()) };
         for (topic, t) in &image.topics {
@@ -291,7 +298,7 @@ impl Checker {
         Ok(())
     }
 
-    /// An open transaction that no coordinator knows, unless coordinators may have lost what they knew.
+    /// Finds an open transaction that no coordinator knows. Skipped if the partition or the transaction log may have lost data.
     fn hanging_transaction(&self, cluster: &Cluster, partition: &TopicPartition, r: &PartitionRegistration) -> Option<String> {
         let image = cluster.metadata()?;
         let state = image.topics.get("__transaction_state")?;
@@ -307,7 +314,7 @@ impl Checker {
         (stable < replica.high_watermark && !known).then(|| format!("from {stable} on"))
     }
 
-    /// How many acknowledged records must not be lost.
+    /// The number of acknowledged records that are guaranteed not to be lost.
     pub fn promised(&self) -> usize {
         self.partitions.values().filter(|m| !m.may_lose).map(|m| m.acknowledged.len()).sum()
     }
@@ -390,7 +397,7 @@ fn check_order(log: &Log, from: i64) -> Found {
     Ok(())
 }
 
-/// Checks that a new batch of an idempotent producer follows its last one.
+/// Checks that a new batch of an idempotent producer was sent after the producer's previous batch in the log.
 fn check_producer(log: &Log, base_offset: i64) -> Found {
     let at = |offset: i64| log.batches(offset, offset + 1).next();
     let Some(batch) = at(base_offset).filter(|batch| batch.producer_id >= 0) else { return Ok(()) };

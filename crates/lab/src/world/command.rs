@@ -1,7 +1,7 @@
 //! All commands that a world accepts, each with its canonical line, which `grammar` parses back.
 
 use super::grammar::{ACKNOWLEDGEMENTS, ALWAYS, ELECTIONS, REQUEST, SWITCH};
-use super::print::{FaultText, Alone, Span, Text, configs, joined, one, option, word_of};
+use super::print::{Alone, FaultText, Span, Text, configs, joined, one, option, word_of};
 use crate::kafka::config::{ConfigKey, Versions};
 use base64::Engine;
 use serde::{Deserialize, Serialize};
@@ -21,12 +21,12 @@ pub use crate::kafka::protocol::{ElectionType, Placement};
 pub use crate::kafka::record::TopicPartition;
 pub use crate::sim::Micros;
 
-/// A place in a run: where a command is given, or where the run ends.
+/// A position in a run, at which a command is applied or the run ends.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct When {
-    /// The instant.
+    /// The simulated time.
     pub at: Micros,
-    /// How many of the steps at that very instant come before; `None` for all that are due.
+    /// How many steps at that same instant come before this position. `None` means all steps that are due.
     pub steps: Option<u64>,
 }
 
@@ -84,12 +84,12 @@ impl Profile {
         !matches!(self, Profile::Kafka34Kraft | Profile::Kafka23Zk)
     }
 
-    /// Whether a marker that comes too late is refused (since 4.2, KIP-1228).
+    /// Whether a late transaction marker is rejected (since 4.2, KIP-1228).
     pub fn refuses_late_markers(self) -> bool {
         self == Profile::Kafka44
     }
 
-    /// Whether a reassignment waits for the replicas that stay as well (up to 4.1, KAFKA-19975).
+    /// Whether a reassignment also waits for the replicas that are retained (up to 4.1, KAFKA-19975).
     pub fn reassignment_awaits_all(self) -> bool {
         self != Profile::Kafka44
     }
@@ -99,7 +99,7 @@ impl Profile {
         self == Profile::Kafka34Kraft
     }
 
-    /// Broker configurations with other defaults than today (KIP-537 changed them in 2.5).
+    /// Broker configurations whose defaults differ from the current ones (KIP-537 changed them in 2.5).
     pub fn defaults(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Profile::Kafka23Zk => &[("replica.lag.time.max.ms", "10000"), ("zookeeper.session.timeout.ms", "6000")],
@@ -125,11 +125,11 @@ pub struct Rate {
     pub per: Micros,
 }
 
-/// The first command of every world.
+/// The arguments of `cluster`, the command that creates the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NewCluster {
     pub brokers: i32,
-    /// As many ids as there are brokers; empty for 1 to `brokers`.
+    /// One id per broker, or empty for the ids 1 to `brokers`.
     pub ids: Vec<i32>,
     /// The number of controllers. Their ids begin at 3001. Ignored in ZooKeeper profiles.
     pub controllers: i32,
@@ -142,11 +142,12 @@ pub struct NewCluster {
     pub elr: Option<bool>,
     /// How followers truncate their logs.
     pub truncate: Truncation,
-    /// When the run began for programs outside, in milliseconds since 1970. The cluster's own clock always begins at the same instant.
+    /// The start of the run as external clients see it, in milliseconds since 1970. The cluster's own clock always starts at the same
+    /// instant.
     pub start_ms: Option<i64>,
     /// How long a message takes between brokers or controllers.
     pub latency: Option<Micros>,
-    /// Whether everything takes unevenly long, as on busy machines.
+    /// Whether processing and network times vary widely, as on busy machines.
     pub uneven: bool,
     /// Broker configurations, in the order written.
     pub configs: Configs,
@@ -164,20 +165,20 @@ impl NewCluster {
     }
 }
 
-/// What a producer sends.
+/// The records that a `send`, `produce` or `rate` command sends.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Send {
     pub topic: Rc<str>,
     /// `None` leaves the choice to the partitioner.
     pub partition: Option<i32>,
     pub key: Option<Rc<str>>,
-    /// `None` is a tombstone, or with a count an empty prefix.
+    /// `None` is a tombstone or, if `count` is set, an empty prefix.
     pub value: Option<Rc<str>>,
     /// Sends this many records, whose values are `value` followed by 0, 1, 2 and so on.
     pub count: Option<u32>,
 }
 
-/// What a consumer reads.
+/// The topics or partitions that a consumer reads.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Subscription {
     /// `subscribe()`: topics, whose partitions are shared among the group.
@@ -186,6 +187,7 @@ pub enum Subscription {
     Partitions(Vec<TopicPartition>),
 }
 
+/// The subject of a `describe` command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Describe {
     /// Leaders, replicas and ISRs of a topic's partitions.
@@ -196,14 +198,14 @@ pub enum Describe {
     Group(Rc<str>),
     /// The state of each broker according to the controller.
     Brokers,
-    /// Each node's view of the quorum, and how much of the metadata log it has. No tool of Kafka shows this.
+    /// Each node's view of the quorum, and how much of the metadata log it has. No Kafka tool shows this.
     Quorum,
-    /// The records that aren't both acknowledged and on every in-sync replica: all of them, or as many as a person reads. No tool of Kafka shows
-    /// this.
+    /// The records that are not both acknowledged and on every in-sync replica. The list is truncated unless `all` is set. No Kafka tool
+    /// shows this.
     Records { all: bool },
 }
 
-/// What a run is to keep. It is judged in the end, over the whole run.
+/// A guarantee that a run is expected to keep. It is evaluated at the end, over the whole run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Promise {
     /// No acknowledged record is lost.
@@ -214,48 +216,48 @@ pub enum Promise {
     StoredOnce,
     /// The records of a key are stored and read in the order in which they were sent, and none is missing in between.
     KeyOrder,
-    /// Every record is read so soon after it was stored, by each group and each consumer without one.
+    /// Each group, and each consumer without a group, reads every record within this time after it was stored.
     ReadWithin(Micros),
-    /// Every partition that loses its leader has one again so soon.
+    /// Every partition that loses its leader has a new one within this time.
     OnlineWithin(Micros),
-    /// A group reads nothing again that it had not committed.
+    /// A group never rereads a record. Rereading below the committed offset, after a reset, does not count.
     ReadOnce,
-    /// In the end, `describe` answers like this; `*` matches any text within a line.
+    /// At the end of the run, `describe` prints these lines. `*` matches any text within a line.
     Answer { what: Describe, answer: Vec<String> },
 }
 
-/// What a program outside of the simulation does, such as a stock Kafka client. Whoever passes it on numbers the connections.
+/// An input from an external client, such as a stock Kafka client. The caller assigns the connection ids.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outside {
-    /// Opens a connection to a broker. Not every client names its library.
+    /// Opens a connection to a broker. `library` is `None` if the client does not report it.
     Connect { connection: u64, client: Rc<str>, broker: i32, library: Option<Library> },
-    /// Sends a request; `call` comes back with the response.
+    /// Sends a request. `call` is returned with the response.
     Request { connection: u64, call: i32, request: Rc<Request> },
-    /// Closes a connection. With its last one the client is gone.
+    /// Closes a connection. The client is down once its last connection has closed.
     Close { connection: u64 },
 }
 
-/// What `on` waits for: a request that reaches its server, or a fact.
+/// The trigger of an `on` command: a request that reaches its server, or a fact.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Occurrence {
     /// The name of the request's API, or of the fact.
     pub name: Cow<'static, str>,
-    /// The topic, partition, group, transactional id or node that it is about.
+    /// The topic, partition, group, transactional id or node that the request or fact must concern.
     pub about: Option<Rc<str>>,
-    /// Who sends the request, or states the fact.
+    /// The node that sends the request or emits the fact.
     pub from: Option<NodeName>,
-    /// Who gets the request.
+    /// The node that receives the request.
     pub to: Option<NodeName>,
-    /// Which of them, from 1.
+    /// Fire on the nth match, counting from 1.
     pub nth: u32,
 }
 
-/// A request that a client has sent, and that isn't answered yet.
+/// Selects a request that a client has sent and that has no response yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
     pub client: NodeName,
     pub server: NodeName,
-    /// Which of them, from 1.
+    /// The position among the outstanding requests from `client` to `server`, counting from 1.
     pub nth: u32,
 }
 
@@ -272,7 +274,8 @@ pub(super) const PARTITION_LISTS: [(&str, ListOf); 6] = [
 ];
 
 impl Command {
-    /// Whether it changes the cluster at once, so that it can be given later by itself. The others answer, or wait for an outcome.
+    /// Whether the command can be deferred with `after` or `on`. Commands that create the cluster, print output, wait or come from external
+    /// clients cannot.
     pub fn can_be_delayed(&self) -> bool {
         use Command::{Await, Cluster, Describe, Outside, Produce, Promise, Read, Wait, WaitOn, World};
         let is_now = matches!(
@@ -312,7 +315,7 @@ impl TryFrom<String> for Command {
 pub enum Command {
     /// Creates the cluster.
     Cluster(NewCluster),
-    /// Goes on with a world that was stored as this text: see [`World::store`](super::World::store).
+    /// Loads a world that was stored as this text; see [`World::store`](super::World::store).
     World(Rc<str>),
     /// Adds a broker.
     Broker { broker: i32, rack: Option<Rc<str>> },
@@ -330,7 +333,7 @@ pub enum Command {
     DeleteRecords { partition: TopicPartition, offset: i64 },
     /// Starts a producer.
     Producer { producer: Rc<str>, configs: Configs },
-    /// Sends records, each after the outcome of the one before, and waits for all outcomes.
+    /// Sends records one at a time, each after the previous one has completed, and waits for all outcomes.
     Produce { producer: Rc<str>, send: Send },
     /// Sends records without waiting.
     Send { producer: Rc<str>, send: Send },
@@ -346,21 +349,21 @@ pub enum Command {
     Commit { client: Rc<str> },
     /// Aborts a transaction.
     Abort { producer: Rc<str> },
-    /// Adds a consumer's positions to the producer's transaction, as a member of this epoch or of the present one.
+    /// Adds a consumer's positions to the producer's transaction, using `epoch` as the member's epoch, or its current epoch if `None`.
     Offsets { producer: Rc<str>, consumer: Rc<str>, epoch: Option<i32> },
-    /// Starts a consumer, which keeps polling. Its application works on each record for the time `process`.
+    /// Starts a consumer, which keeps polling. `process` is the application's processing time per record.
     Consumer { consumer: Rc<str>, subscription: Subscription, group: Option<Rc<str>>, process: Option<Micros>, configs: Configs },
-    /// Changes what a consumer subscribes to.
+    /// Changes a consumer's subscription.
     Subscribe { consumer: Rc<str>, topics: Vec<Rc<str>> },
-    /// Stops the application's calls of `poll()`, or lets them go on. The consumer's heartbeats don't depend on them.
+    /// Stops or resumes the application's calls to `poll()`. The consumer's heartbeats do not depend on them.
     Poll { consumer: Rc<str>, on: bool },
     /// Starts a member of a share group, which keeps polling.
     Share { consumer: Rc<str>, topics: Vec<Rc<str>>, group: Rc<str>, configs: Configs },
-    /// A share consumer's answer for records that it holds; `None` for all of them.
+    /// Acknowledges records that a share consumer holds. `None` means all of them.
     Acknowledge { consumer: Rc<str>, records: Option<Vec<(TopicPartition, i64)>>, answer: Acknowledgement },
-    /// Sets a group's committed offset from outside.
+    /// Sets a group's committed offset without being a member of the group.
     Reset { group: Rc<str>, partition: TopicPartition, offset: i64 },
-    /// Answers with the records that a consumer has received since the last `read`.
+    /// Prints the records that a consumer has received since the last `read`.
     Read { consumer: Rc<str> },
     /// Moves a consumer's position.
     Seek { consumer: Rc<str>, partition: TopicPartition, offset: i64 },
@@ -380,7 +383,8 @@ pub enum Command {
     Pause { node: NodeName },
     /// Resumes a paused process.
     Resume { node: NodeName },
-    /// Kills a node and loses everything not flushed. With `keep`, only these partitions lose records, except for their first ones.
+    /// Kills a node and loses all unflushed data. With `keep`, only the listed partitions lose records, and each keeps the given number of
+    /// its first records.
     PowerLoss { node: NodeName, keep: Option<Vec<(TopicPartition, i64)>> },
     /// Kills a broker and empties its disk.
     LoseDisk { node: NodeName },
@@ -392,31 +396,32 @@ pub enum Command {
     Heal { between: Option<(NodeName, NodeName)> },
     /// Changes the link between two nodes in both directions.
     Slow { from: NodeName, to: NodeName, latency: Micros, jitter: Micros, loss: Option<Fraction> },
-    /// Makes a follower give up a partition (`AbstractFetcherThread.markPartitionFailed`) until its leader changes or the broker restarts.
+    /// Makes a follower stop fetching a partition (`AbstractFetcherThread.markPartitionFailed`) until its leader changes or the broker
+    /// restarts.
     Fail { broker: i32, partition: TopicPartition },
     /// Slows a disk down.
     Disk { node: NodeName, latency: Micros },
-    /// ElectLeaders.
+    /// Triggers a leader election (the `ElectLeaders` API).
     Elect { election: ElectionType, partition: TopicPartition },
-    /// AlterPartitionReassignments; `None` cancels.
+    /// Reassigns a partition (the `AlterPartitionReassignments` API). `None` cancels the reassignment.
     Reassign { partition: TopicPartition, replicas: Option<Vec<i32>> },
-    /// Gives another command after a delay, whatever happens until then.
+    /// Applies another command after a delay, regardless of what happens in between.
     After { delay: Micros, command: Rc<Command> },
-    /// Gives another command whenever this occurs, so many times or always (`None`).
+    /// Applies another command when the trigger occurs, up to `times` times, or every time if `times` is `None`.
     On { occurrence: Occurrence, times: Option<u32>, command: Rc<Command> },
-    /// Takes back every `On` that waits for this, or for anything.
+    /// Cancels every `On` with this trigger, or all of them if `None`.
     Off(Option<Occurrence>),
-    /// Delays, loses or refuses the request that `On` has waited for, or a message in hand.
+    /// Delays, drops or fails the request that triggered the enclosing `On`, or the outstanding request that `call` selects.
     Fault { fault: Fault, call: Option<Call> },
     /// Lets time pass.
     Wait { duration: Micros },
-    /// Lets time pass until this occurs, or until every `On` is done that doesn't go on for ever.
+    /// Lets time pass until the trigger occurs or, if `None`, until every `On` with a limited count has finished.
     WaitOn(Option<Occurrence>),
-    /// Answers with the state of something.
+    /// Prints part of the cluster's state.
     Describe(Describe),
-    /// Says what the run is to keep. It changes nothing.
+    /// Declares a guarantee to check at the end of the run. It does not affect the cluster.
     Promise(Promise),
-    /// Takes in what a program outside of the simulation does.
+    /// Applies an input from an external client.
     Outside(Outside),
 }
 
@@ -589,7 +594,7 @@ impl fmt::Display for Command {
                 library.as_ref().map_or(Ok(()), |library| write!(f, " {} {}", Alone(&library.name), Alone(&library.version)))
             }
             Command::Outside(Outside::Request { connection, call, request }) => {
-                // Only requests of brokers and controllers can't be written, and nobody outside sends those.
+                // Only broker and controller requests cannot be serialized, and external clients never send those.
                 let bytes = postcard::to_allocvec(&**request).map_err(|_| fmt::Error)?;
                 write!(f, "outside {connection} request {call} {} {}", request.api().name(), REQUEST.encode(bytes))
             }

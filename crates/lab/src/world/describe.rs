@@ -1,4 +1,4 @@
-//! The answers of `describe` and `read`, one canonical line per item.
+//! The output of `describe` and `read`, one canonical line per item.
 
 use super::command::Describe;
 use super::fate::{Answer, OffsetAndEpoch};
@@ -16,9 +16,10 @@ use std::fmt::Write;
 use std::rc::Rc;
 
 const UNKNOWN: &str = "UNKNOWN_TOPIC_OR_PARTITION";
-/// So many records a person reads. After a long outage there can be thousands.
+/// How many records `describe records` lists without `all`. After a long outage there can be thousands.
 const READ: usize = 20;
 
+/// The output lines of a `describe` command.
 pub fn describe(world: &World, what: &Describe) -> Vec<String> {
     match what {
         Describe::Topic(topic) => describe_topic(world, topic),
@@ -52,7 +53,7 @@ fn describe_topic(world: &World, topic: &Rc<str>) -> Vec<String> {
     world.metadata().map_or_else(|| vec![UNKNOWN.into()], |image| topic_lines(image, topic))
 }
 
-/// The answer of `describe topic`.
+/// The output of `describe topic`.
 pub fn topic_lines(image: &MetadataImage, topic: &Topic) -> Vec<String> {
     let Some(t) = image.topics.get(topic) else { return vec![UNKNOWN.into()] };
     t.partitions.iter().enumerate().map(|(i, r)| partition_line(&TopicPartition::new(topic, i as i32), r)).collect()
@@ -78,7 +79,7 @@ pub fn partition_line(partition: &TopicPartition, r: &PartitionRegistration) -> 
     line
 }
 
-/// The log of a partition on each replica. What stock clients sent is only counted unless it `opens` their records.
+/// The log of a partition on each replica. Batches from stock clients are decoded only if `opens` is set, and summarized otherwise.
 pub(super) fn describe_log(world: &World, partition: &TopicPartition, opens: bool) -> Vec<String> {
     let Some(r) = world.metadata().and_then(|m| m.partition(partition)) else { return vec![UNKNOWN.into()] };
     let mut replicas = r.replicas.clone();
@@ -140,7 +141,7 @@ fn records(log: &Log, opens: bool) -> String {
     all.join(" ·")
 }
 
-/// What can be said of a batch without opening it: `5 records, 16384 bytes, zstd`.
+/// Summarizes a batch without decoding its records: `5 records, 16384 bytes, zstd`.
 fn unopened(batch: &RecordBatch) -> String {
     let compression = match &batch.records {
         Records::Sent(sent) if sent.compression() != Compression::None => format!(", {}", sent.compression().name()),
@@ -158,7 +159,7 @@ fn describe_brokers(world: &World) -> Vec<String> {
     world.metadata().map_or_else(Vec::new, |image| broker_lines(image))
 }
 
-/// The answer of `describe brokers`.
+/// The output of `describe brokers`.
 pub fn broker_lines(image: &MetadataImage) -> Vec<String> {
     let state = |b: &BrokerRegistration| match (b.fenced, b.in_controlled_shutdown) {
         (true, _) => "fenced",
@@ -168,7 +169,7 @@ pub fn broker_lines(image: &MetadataImage) -> Vec<String> {
     image.brokers.iter().map(|(id, b)| format!("{id} {}", state(b))).collect()
 }
 
-/// Voters and observers with what each knows: `3001 leader epoch=2 leader=3001 end=30 hw=30`. Empty in ZooKeeper mode.
+/// Each voter's and observer's view of the quorum: `3001 leader epoch=2 leader=3001 end=30 hw=30`. Empty in ZooKeeper mode.
 fn describe_quorum(world: &World) -> Vec<String> {
     let line = |id: i32, role: &str, heard: QuorumLeader, end: i64| {
         let role = if world.is_up(NodeId(id)) { role } else { "[down]" };
@@ -250,7 +251,7 @@ fn record_at(log: &Log, position: OffsetAndEpoch) -> Option<Record> {
 
 fn describe_group(world: &World, group: &Rc<str>) -> Vec<String> {
     if !world.metadata().is_some_and(|image| image.topics.contains_key("__consumer_offsets")) {
-        return vec!["GROUP_ID_NOT_FOUND".into()]; // Asking creates the topic, so the group is not in it.
+        return vec!["GROUP_ID_NOT_FOUND".into()]; // The request itself would create the topic, so the group cannot exist yet.
     }
     let Some(broker) = world.coordinator(group).and_then(|id| world.brokers.get(&id)) else {
         return vec!["COORDINATOR_NOT_AVAILABLE".into()];
@@ -292,14 +293,14 @@ fn member_line(client: &str, assigned: &[TopicPartition]) -> String {
     format!("{client} {}", names.join(",")).trim_end().to_string()
 }
 
-/// The record at an offset of the leader's log, if a stock client sent it. Simulated consumers don't open those.
+/// The record at an offset of the leader's log, if a stock client sent it. Simulated consumers do not decode such records.
 fn sent_at(cluster: &Cluster, partition: &TopicPartition, offset: i64) -> Option<Result<Record, Closed>> {
     let leader = cluster.metadata()?.partition(partition)?.leader;
     let batch = cluster.brokers.get(&leader)?.log(partition)?.batches(offset, offset + 1).next()?;
     if let Records::Sent(_) = batch.records { batch.record_at(offset) } else { None }
 }
 
-/// The answer of `read`: the records that a consumer has received since the last one.
+/// The output of `read`: the records that a consumer has received since the previous `read`.
 pub(super) fn read(cluster: &mut Cluster, node: NodeId) -> Vec<String> {
     let (mut records, raised) = match cluster.clients.get_mut(&node) {
         Some(ClientNode::Consumer(consumer)) => (consumer.client.take_read(), consumer.client.take_errors()),

@@ -111,7 +111,9 @@ impl fmt::Display for Expected {
             Expected::OneOf(words) => &format!("one of {}", list(words)),
             Expected::Option(options) => &format!("an option ({})", list(options)),
             Expected::Configuration([], scope) => &format!(r#"a {} configuration, as "name=value""#, scope.noun()),
-            Expected::Configuration(options, scope) => &format!(r#"an option ({}) or a {} configuration, as "name=value""#, list(options), scope.noun()),
+            Expected::Configuration(options, scope) => {
+                &format!(r#"an option ({}) or a {} configuration, as "name=value""#, list(options), scope.noun())
+            }
             Expected::Given(option) => &format!("the option {}", Code(option)),
             Expected::Without(option) => &format!("an option that goes with {}", Code(option)),
             Expected::Ids(count) => &format!("{count} different broker ids from 0 to 3000"),
@@ -138,7 +140,9 @@ impl fmt::Display for Refusal {
             Refusal::Unexpected { found, expected } => write_unmet(f, &Code(found), expected),
             Refusal::Config(error) => error.fmt(f),
             Refusal::World(Unreadable::Damaged) => f.write_str("The stored cluster is damaged: its text has changed since it was saved."),
-            Refusal::World(Unreadable::Version) => f.write_str("This cluster was stored by another version of this program. Open it with that version."),
+            Refusal::World(Unreadable::Version) => {
+                f.write_str("This cluster was stored by another version of this program. Open it with that version.")
+            }
         }
     }
 }

@@ -1,15 +1,15 @@
-//! Knows what became of every record: whether it is acknowledged, committed, read, stored twice or lost.
+//! Tracks the fate of every record: whether it is acknowledged, committed, read, stored twice or lost.
 //!
-//! Everything that says whether a record is safe asks here, so that no two parts of the page disagree. Only offsets are kept, not records.
+//! This is the single source for whether a record is safe, so that all parts of the page agree. Only offsets are kept, not records.
 
 mod resent;
 
-use crate::kafka::protocol::Api;
 use super::Cluster;
 use super::trace::Entry;
 use crate::kafka::errors::Exception;
 use crate::kafka::fact::Fact;
 use crate::kafka::log::Log;
+use crate::kafka::protocol::Api;
 use crate::kafka::record::{RecordBatch, RecordId, TopicPartition};
 use crate::sim::{NodeId, SortedMap};
 use resent::{Found, Resent};
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// How many answered sends each producer keeps.
+/// How many sends are kept per producer. Sends that have not completed are always kept.
 const KEPT_SENDS: usize = 32;
 
 /// Identifies a record in a partition, because records at the same offset differ in their leader epoch (KIP-101).
@@ -27,17 +27,17 @@ pub struct OffsetAndEpoch {
     pub offset: i64,
 }
 
-/// What a producer knows about a record it sent.
+/// The status of a record that a producer has sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// On the way to the leader; `retried` after a failed attempt.
+    /// In flight to the leader. `retried` is set after a failed attempt.
     Sent {
         retried: bool,
     },
-    /// Appended by the leader, which hasn't answered yet.
+    /// Appended by the leader, which has not responded yet.
     Appended(OffsetAndEpoch),
     Acknowledged(Option<OffsetAndEpoch>),
-    /// Sent with acks=0: the producer asked for no answer, and learns nothing.
+    /// Sent with acks=0, so the producer gets no response.
     Unasked,
     /// The producer gave up, although a leader may have appended the record.
     Failed {
@@ -50,36 +50,36 @@ pub enum Answer {
 pub struct Sent {
     pub record: RecordId,
     pub partition: TopicPartition,
-    /// Where a leader last appended it, whatever the producer knows of that.
+    /// Where a leader last appended the record, whether or not the producer knows it.
     pub appended: Option<OffsetAndEpoch>,
     pub answer: Answer,
 }
 
 impl Sent {
-    /// Whether the producer knows what became of it.
+    /// Whether the send has completed from the producer's point of view.
     pub fn is_answered(&self) -> bool {
         matches!(self.answer, Answer::Acknowledged(_) | Answer::Unasked | Answer::Failed { .. })
     }
 }
 
-/// What happened to a record in a log. Several can hold at once.
+/// What happened to a record in a log. Several flags can be set at once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Fate {
     pub acknowledged: bool,
-    /// Its producer gave it up, although a leader had appended it.
+    /// The producer reported the record as failed, although a leader had appended it.
     pub failed: bool,
-    /// The high watermark has passed it: every replica in the ISR had it.
+    /// The high watermark has passed the record, so every replica in the ISR had it.
     pub committed: bool,
     pub read: bool,
-    /// It was appended twice, because its producer sent it again and the leader couldn't tell.
+    /// The record was appended twice, because the producer retried and the leader could not detect the duplicate.
     pub duplicated: bool,
-    /// Its transaction was aborted, so it doesn't matter whether it is lost.
+    /// The record's transaction was aborted, so its loss does not matter.
     pub aborted: bool,
     /// Missing in the latest leader's log.
     pub lost: bool,
 }
 
-/// The one thing to say first of a record.
+/// The most important aspect of a record's [`Fate`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// Committed, and the latest leader has it.
@@ -87,13 +87,13 @@ pub enum Verdict {
     /// Appended, but not committed yet.
     Pending,
     LostAfterAck,
-    /// A consumer has read it, and now the latest leader lacks it. It was never acknowledged.
+    /// Read by a consumer but never acknowledged, and now missing from the latest leader's log.
     Vanished,
     /// Never acknowledged, and not in the latest leader's log.
     Lost,
-    /// Its producer gave it up, but the leader has it.
+    /// The producer reported the record as failed, but the leader has it.
     Failed,
-    /// Its transaction was aborted.
+    /// The record's transaction was aborted.
     Aborted,
 }
 
@@ -111,19 +111,19 @@ impl Fate {
     }
 }
 
-/// What an election did to acknowledged records.
+/// The effect of a leader election on acknowledged records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failover {
     pub leader_epoch: i32,
-    /// The epoch for which the controller had chosen the leader by then.
+    /// The partition's leader epoch at the controller when this leader took over.
     elected_in: i32,
-    /// How many the new leader's log lacks that weren't lost before.
+    /// The number of acknowledged records that the new leader's log lacks and that were not already lost.
     pub lost: usize,
-    /// The first of them.
+    /// The lost record with the lowest offset.
     pub first_lost: Option<OffsetAndEpoch>,
     /// The latest acknowledged record that the new leader's log had.
     pub kept: Option<OffsetAndEpoch>,
-    /// A record was acknowledged before any follower had it (acks=1), but was copied just in time.
+    /// Whether a record was acknowledged before it was committed (acks=1) and still reached the new leader.
     pub lucky: bool,
 }
 
@@ -165,7 +165,7 @@ impl RecordSet {
         self.add(epoch, offset, offset + 1);
     }
 
-    /// The ranges that share records with another, by their indexes.
+    /// The indexes of the ranges that overlap `other`.
     fn touching(&self, other: OffsetRange) -> std::ops::Range<usize> {
         let first = self.0.partition_point(|s| (s.epoch, s.to) <= (other.epoch, other.from));
         first..first + self.0[first..].iter().take_while(|s| s.epoch == other.epoch && s.from < other.to).count()
@@ -183,12 +183,12 @@ impl RecordSet {
         self
     }
 
-    /// The records that are in both.
+    /// The records that are in both sets.
     fn and(&self, others: &RecordSet) -> RecordSet {
         self.clone().without(&self.clone().without(others))
     }
 
-    /// Adds whatever a log has at these offsets.
+    /// Adds the records that `log` has in `from..to`.
     fn add_from(&mut self, log: &Log, from: i64, to: i64) {
         for entry in log.epochs.entries() {
             let (first, end) = offsets_of(log, entry.epoch);
@@ -200,7 +200,7 @@ impl RecordSet {
     }
 
     fn add(&mut self, epoch: i32, from: i64, to: i64) {
-        // Most records follow those before them.
+        // Fast path: most records directly follow the last range.
         if let Some(last) = self.0.last_mut().filter(|last| last.epoch == epoch && (last.from..=last.to).contains(&from)) {
             last.to = last.to.max(to);
             return;
@@ -268,9 +268,9 @@ struct Records {
     committed: RecordSet,
     read: RecordSet,
     duplicated: RecordSet,
-    /// Of those, the ones that were appended when another was there already.
+    /// The duplicates that were appended when the log already had a copy.
     again: RecordSet,
-    /// Those that came behind later ones of their client, because it sent them again.
+    /// Retried records that were appended after later records of the same client.
     late: RecordSet,
     resent: Resent,
     aborted: RecordSet,
@@ -283,7 +283,7 @@ struct Records {
     failover: Failover,
 }
 
-#[allow(clippy::unwrap_or_default)] // `or_default` would make new ones each time, and nearly always drop them at once
+#[allow(clippy::unwrap_or_default)] // `or_default` would build a value on every call, and nearly always drop it
 fn records_of<'a>(partitions: &'a mut SortedMap<TopicPartition, Records>, partition: &TopicPartition) -> &'a mut Records {
     partitions.entry(partition.clone()).or_insert_with(Records::default)
 }
@@ -295,17 +295,17 @@ struct OpenTransaction {
     acknowledged: Vec<(TopicPartition, OffsetRange)>,
 }
 
-/// Follows all facts to know what happened to every record.
+/// Observes all facts to track the fate of every record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RecordLedger {
-    /// By their producers and transactional ids.
+    /// Keyed by producer and transactional id.
     transactions: SortedMap<(NodeId, Rc<str>), OpenTransaction>,
     partitions: SortedMap<TopicPartition, Records>,
     sends: SortedMap<i32, VecDeque<Sent>>,
 }
 
 impl RecordLedger {
-    /// Takes in a fact, before the next node of the cluster acts.
+    /// Processes a fact. Must be called before the next node of the cluster runs.
     pub(super) fn hear(&mut self, cluster: &Cluster, entry: &Entry) {
         let node = entry.node;
         let log = |partition: &TopicPartition| cluster.brokers.get(&node.0)?.log(partition);
@@ -347,7 +347,7 @@ impl RecordLedger {
                     let Some(sent) = self.sent_mut(*record) else { continue };
                     let before = sent.appended.filter(|before| log.is_some_and(|log| has(log, *before)));
                     let has_failed = matches!(sent.answer, Answer::Failed { .. });
-                    // A request that a cut held back can be appended after a later attempt was answered, or by a leader that was deposed.
+                    // A request delayed by a cut link can be appended after a later attempt has completed, or by a deposed leader.
                     let is_late = sent.appended.is_some_and(|known| sent.is_answered() || known.epoch > position.epoch);
                     if !is_late {
                         sent.appended = Some(position);
@@ -412,7 +412,7 @@ impl RecordLedger {
             Fact::RequestFailed { request, partition: Some(partition), .. } if *request == Api::Produce => {
                 records_of(&mut self.partitions, partition).resent.answered(node, false);
             }
-            // Who sent them is of no interest any more.
+            // The producers of deleted records are no longer needed.
             Fact::RecordsRemoved { partition, to, .. } => {
                 for (_, sent) in records_of(&mut self.partitions, partition).producers.iter_mut() {
                     sent.0.retain(|range| range.to > *to);
@@ -443,7 +443,7 @@ impl RecordLedger {
             Fact::TransactionDecided { id, commit: true, .. } => self.transactions.retain(|(_, other), _| other != id),
             Fact::TransactionDecided { id, commit: false, .. } => {
                 for ((producer, _), transaction) in self.transactions.iter_mut().filter(|((_, other), _)| other == id) {
-                    // A simulated producer says when its next one begins.
+                    // Only a simulated producer emits `TransactionBegun`, which clears this flag for its next transaction.
                     transaction.aborted = cluster.producer(*producer).is_some();
                     for (partition, acknowledged) in std::mem::take(&mut transaction.acknowledged) {
                         records_of(&mut self.partitions, &partition).abort(acknowledged);
@@ -461,7 +461,7 @@ impl RecordLedger {
         sends.get_mut(at)
     }
 
-    /// A producer's recent sends and all unanswered ones, oldest first.
+    /// A producer's recent sends and all of its incomplete sends, oldest first.
     pub fn sends(&self, producer: NodeId) -> impl DoubleEndedIterator<Item = &Sent> {
         self.sends.get(&producer.0).into_iter().flatten()
     }
@@ -509,12 +509,12 @@ impl RecordLedger {
         self.all(|records| &records.duplicated)
     }
 
-    /// Records that are in the log once more, because a producer sent them again.
+    /// The extra copies of records that are in the log because a producer retried.
     pub fn stored_again(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.again).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
 
-    /// Records that came behind later ones of the same client from outside, because it sent them again.
+    /// Records that an external client retried, and that were therefore stored after its later records.
     pub fn stored_late(&self) -> impl Iterator<Item = (&TopicPartition, OffsetAndEpoch)> {
         self.all(|records| &records.late).filter(|(partition, position)| !self.fate(partition, *position).lost)
     }
@@ -545,7 +545,7 @@ impl RecordLedger {
         logs.fold(records.acknowledged.clone().without(&records.aborted), |missing, log| missing.missing_in(log)).iter().collect()
     }
 
-    /// What the election of this epoch did; `None` until the new leader has taken over.
+    /// The effect of the election for this leader epoch, or `None` if the leader of this epoch is not the latest to have taken over.
     pub fn failover(&self, partition: &TopicPartition, leader_epoch: i32) -> Option<Failover> {
         let failover = self.partitions.get(partition).map(|records| records.failover)?;
         (failover.leader_epoch == leader_epoch).then_some(failover)
@@ -553,7 +553,7 @@ impl RecordLedger {
 }
 
 impl Records {
-    /// Compares a batch from outside with those before it.
+    /// Checks a batch from an external client against earlier batches, for duplicates and reordering.
     fn compare(&mut self, client: NodeId, batch: &RecordBatch, log: &Log) {
         let new = OffsetRange { epoch: batch.leader_epoch, from: batch.base_offset, to: batch.next_offset() };
         match self.resent.append(client, batch, log) {
@@ -577,7 +577,7 @@ impl Records {
 
     fn append(&mut self, epoch: i32, from: i64, to: i64) {
         self.appended.add(epoch, from, to);
-        // A leader that was cut off goes on appending until it hears that another was elected.
+        // An isolated leader keeps appending until it learns that another leader was elected.
         if epoch < self.failover.leader_epoch {
             self.lost.add(epoch, from, to);
         }
@@ -605,7 +605,7 @@ impl Records {
     }
 
     fn new_leader(&mut self, log: &Log, leader_epoch: i32, elected_in: i32) {
-        // A broker that was paused takes over although its epoch has ended.
+        // A broker that was paused can become leader for an epoch that has already ended.
         if leader_epoch < self.failover.leader_epoch {
             return;
         }

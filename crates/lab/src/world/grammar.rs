@@ -23,7 +23,7 @@ pub use on::occurrences;
 pub(super) use on::{ALWAYS, PARTS, begins_act};
 pub(super) use outside::{REQUEST, client_name};
 
-/// Every command, each with arguments to try. `help` prints them, and the parser knows no command that is missing here.
+/// Every command with example arguments. `help` prints this list, and the parser rejects any command that is not in it.
 pub const COMMANDS: &[(&str, &[&str])] = &[
     ("cluster", &["brokers=3 controllers=3", "brokers=6 racks=a,b,c min.insync.replicas=2", "brokers=3 profile=3.9-zk"]),
     ("world", &["DATA"]),
@@ -110,7 +110,7 @@ pub const COMMANDS: &[(&str, &[&str])] = &[
 ];
 
 const CLUSTER: &[&str] = &["brokers", "ids", "controllers", "racks", "profile", "seed", "elr", "truncate", "start", "latency", "uneven"];
-/// The versions of Kafka that a cluster can behave like.
+/// The Kafka versions that a cluster can simulate, by name.
 pub const PROFILES: &[(&str, Profile)] = &[
     ("4.4", Profile::Kafka44),
     ("4.1", Profile::Kafka41),
@@ -120,7 +120,7 @@ pub const PROFILES: &[(&str, Profile)] = &[
     ("3.4-kraft", Profile::Kafka34Kraft),
     ("2.3-zk", Profile::Kafka23Zk),
 ];
-/// The ways in which followers can truncate.
+/// The follower log truncation modes, by name.
 pub const TRUNCATIONS: &[(&str, Truncation)] =
     &[("hw", Truncation::HighWatermark), ("kip101", Truncation::Kip101), ("kip279", Truncation::Kip279), ("kip320", Truncation::Kip320)];
 pub(super) const ELECTIONS: &[(&str, ElectionType)] = &[("preferred", ElectionType::Preferred), ("unclean", ElectionType::Unclean)];
@@ -134,32 +134,32 @@ pub(super) const ACKNOWLEDGEMENTS: &[(&str, Acknowledgement)] = &[
 pub(super) const UNITS: &[(&str, Micros)] = &[("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000)];
 /// A century, so that adding a duration to an instant can't overflow.
 const LONGEST: Micros = 100 * 365 * 24 * 3_600_000_000;
-/// The highest broker id. Controllers have the ids after it.
+/// The highest broker id. Higher ids belong to controllers.
 pub const MAX_BROKER: i32 = 3_000;
-// More brokers in a new cluster, or more records from one command, would only freeze the browser.
+// More brokers in a new cluster, or more records from one command, would freeze the browser.
 pub const MOST_BROKERS: i64 = 100;
 const MOST_RECORDS: i64 = 10_000;
 
-/// What the parser expected.
+/// The input that the parser expected at the position of a [`ParseError`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expected {
     Command,
-    /// A command that can be given later by itself.
+    /// A command that can be deferred with `after` or `on`.
     Delayed,
-    /// A request or a fact that can be waited for.
+    /// The name of a request or fact that can trigger `on`.
     Occurrence,
-    /// One of these options, or what happens then.
+    /// One of these options, or the action of an `on` command.
     Then(&'static [&'static str]),
     OneOf(Vec<&'static str>),
     /// One of these options.
     Option(&'static [&'static str]),
-    /// One of these options, or a configuration of Kafka.
+    /// One of these options, or a Kafka configuration.
     Configuration(&'static [&'static str], Scope),
     /// This option is required.
     Given(&'static str),
     /// Each option or configuration may be given only once.
     Once,
-    /// This option excludes the other.
+    /// The option cannot be combined with the named one.
     Without(&'static str),
     Topic,
     Group,
@@ -168,11 +168,11 @@ pub enum Expected {
     Request,
     /// A stored world.
     World,
-    /// A command that this run has had.
+    /// A command that occurs in this run.
     OfThisRun,
-    /// What could have been different in a run, such as `acks=all`.
+    /// A change to a run, such as `acks=all`.
     Change,
-    /// Such as `orders-0`.
+    /// A partition, such as `orders-0`.
     Partition,
     /// A partition and how many of its records to keep, such as `orders-0:3`.
     Kept,
@@ -188,17 +188,17 @@ pub enum Expected {
     Brokers,
     /// This many different broker ids.
     Ids(i32),
-    /// For each of so many partitions, ids of its replicas; the leader is in the ISR.
+    /// A list of replica ids for each of this many partitions, with the leader in the ISR.
     ForEach(usize),
-    /// Such as `250ms`.
+    /// A duration, such as `250ms`.
     Duration,
-    /// Such as `5/s`.
+    /// A rate, such as `5/s`.
     Rate,
-    /// Such as `1/10`.
+    /// A fraction, such as `1/10`.
     Fraction,
-    /// Such as `@9.5` or `@9.427123+2`.
+    /// A timestamp, such as `@9.5` or `@9.427123+2`.
     Instant,
-    /// An instant that isn't before this one.
+    /// A timestamp that is not before this one.
     Since(When),
     /// The closing quote of a JSON string.
     StringEnd,
@@ -208,12 +208,12 @@ pub enum Expected {
 /// Why a line can't be parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError {
-    /// In characters, from 1.
+    /// The column in characters, starting at 1.
     pub column: usize,
     /// The word at that column; empty at the end of the line.
     pub found: String,
     pub expected: Expected,
-    /// The word that may have been meant.
+    /// A suggested correction: the most similar valid word.
     pub nearest: Option<String>,
 }
 
@@ -275,7 +275,7 @@ impl Word {
         partition(&self.text).ok_or_else(|| self.error(Expected::Partition))
     }
 
-    /// Such as `orders-0@3`.
+    /// Parses a partition and an offset, such as `orders-0@3`.
     fn record(&self, text: &str) -> Parsed<(TopicPartition, i64)> {
         let record = text.rsplit_once('@').and_then(|(name, offset)| Some((partition(name)?, integer(offset)?)));
         record.ok_or_else(|| self.error(Expected::Record))
@@ -468,9 +468,9 @@ fn json_string(letters: &[char], at: usize) -> Option<(String, usize)> {
 struct Line {
     words: std::vec::IntoIter<Word>,
     end: usize,
-    /// The API of the request that the next command is about, if `on` has waited for one.
+    /// The API of the request that triggers the next command, if that command follows `on` with a request.
     request: Option<Api>,
-    /// How many commands wait for others in this line.
+    /// How deeply deferred commands are nested in this line so far.
     waits: usize,
 }
 
@@ -487,7 +487,7 @@ impl Line {
         Ok(Line { words: words.into_iter(), end, request: None, waits: 0 })
     }
 
-    /// The command that the rest of the line is; `None` if there is nothing left.
+    /// Parses the rest of the line as a command. Returns `None` if no words are left.
     fn command(&mut self) -> Parsed<Option<Command>> {
         self.words.next().map(|word| command(&word, self)).transpose()
     }
@@ -501,7 +501,7 @@ impl Line {
         }
     }
 
-    /// The next word, if it is wanted and not `name=value`.
+    /// The next word, if it satisfies `wanted` and is not `name=value`.
     fn next_if(&mut self, wanted: impl Fn(&Word) -> bool) -> Option<Word> {
         let fits = self.words.as_slice().first().is_some_and(|word| word.name.is_none() && wanted(word));
         if fits { self.words.next() } else { None }
@@ -538,7 +538,7 @@ impl Line {
         }
     }
 
-    /// Parses the rest of the line: options named in `known` and, with a scope, configurations of Kafka.
+    /// Parses the rest of the line: the options in `known` and, if `scope` is set, Kafka configurations.
     fn options(&mut self, known: &'static [&'static str], scope: Option<Scope>) -> Parsed<Options> {
         let expected = || match scope {
             Some(scope) => Expected::Configuration(known, scope),
@@ -567,8 +567,8 @@ impl Line {
     }
 }
 
-/// Whether a configuration name is passed on to Kafka. Brokers refuse unknown names of topic configurations (INVALID_CONFIG), so anything
-/// that looks like one is. Clients and brokers ignore unknown names of their own, so here they count as typos.
+/// Whether a configuration name is passed on to Kafka. Any dotted topic configuration is passed on, because brokers reject unknown ones
+/// themselves (INVALID_CONFIG). Clients and brokers ignore unknown names in their own configuration, so the parser reports those as typos.
 fn accepts(scope: Scope, name: &str) -> bool {
     config::lookup(scope, name).is_some() || (scope == Scope::Topic && name.contains('.'))
 }
@@ -583,7 +583,7 @@ impl Options {
         self.take(name).map(|word| read(&word)).transpose()
     }
 
-    /// The topics that must be given.
+    /// Takes the required `topics` option.
     fn topics(&mut self) -> Parsed<Vec<Rc<str>>> {
         self.take("topics").map(|topics| topics.names()).ok_or_else(|| self.missing(Expected::Given("topics")))
     }
@@ -594,20 +594,26 @@ impl Options {
 }
 
 impl Command {
-    /// Parses one line; an empty one is an error. See [`Command::parse_line`].
+    /// Parses one line that must contain a command. See also [`Command::parse_line`].
+    ///
+    /// # Errors
+    /// Fails if the line is malformed, empty or only a comment.
     pub fn parse(line: &str) -> Result<Command, ParseError> {
         let end = line.trim_end().chars().count() + 1;
         let none = ParseError { column: end, found: String::new(), expected: Expected::Command, nearest: None };
         Command::parse_line(line)?.ok_or(none)
     }
 
-    /// Parses one line; `None` if it is empty or a comment.
+    /// Parses one line. Returns `None` if it is empty or only a comment.
+    ///
+    /// # Errors
+    /// Returns the column, the word found there and the expected input if the line is malformed.
     pub fn parse_line(line: &str) -> Result<Option<Command>, ParseError> {
         Line::of(line)?.command()
     }
 }
 
-/// Parses a line of a scenario, which may begin with an instant, not before `last`: `@9.5 kill 1`.
+/// Parses a scenario line with an optional timestamp, such as `@9.5 kill 1`. The timestamp must not be before `last`.
 pub(super) fn parse_timed(line: &str, last: Option<When>) -> Parsed<(Option<When>, Option<Command>)> {
     let mut line = Line::of(line)?;
     let Some(word) = line.next_if(|word| word.text.starts_with('@')) else { return Ok((None, line.command()?)) };
@@ -776,10 +782,10 @@ fn command(word: &Word, line: &mut Line) -> Parsed<Command> {
     Ok(command)
 }
 
-/// How many commands of a line can wait for one another.
+/// How deeply `after` and `on` can be nested in one line.
 const MOST_WAITS: usize = 8;
 
-/// A command that is given later, by itself.
+/// Parses the command that `after` or `on` defers.
 fn later(line: &mut Line) -> Parsed<Rc<Command>> {
     let word = line.next(Expected::Delayed)?;
     line.waits += 1;
@@ -845,7 +851,7 @@ fn send(line: &mut Line, counted: bool) -> Parsed<Send> {
 fn rate(line: &mut Line) -> Parsed<Command> {
     let producer = line.client()?;
     let topic = line.next(Expected::Topic)?;
-    // `off` alone ends the stream; with a rate after it, it is a topic's name.
+    // A final `off` stops the stream. If a rate follows, `off` is a topic name.
     if topic.text == "off" && line.words.as_slice().is_empty() {
         return Ok(Command::RateOff { producer });
     }
@@ -867,7 +873,7 @@ fn consumer(line: &mut Line) -> Parsed<Command> {
         }
         (None, None) => return Err(options.missing(Expected::Given("topics"))),
     };
-    // Both names mean the same.
+    // `group` and `group.id` are synonyms.
     let group = match (options.take("group"), options.take("group.id")) {
         (Some(_), Some(id)) => return Err(id.error(Expected::Without("group"))),
         (group, id) => group.or(id).map(|group| group.value()),

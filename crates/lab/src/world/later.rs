@@ -1,4 +1,4 @@
-//! Commands that are given later: at an instant (`after`), or whenever something occurs (`on`).
+//! Deferred commands, which are applied after a delay (`after`) or when a trigger occurs (`on`).
 
 use super::cluster::Cluster;
 use super::cluster::apply::Refusal;
@@ -18,24 +18,25 @@ enum Until {
     Instant(Micros),
     Occurrence {
         occurrence: Occurrence,
-        /// How often it still does something; `None` for always.
+        /// How many more times the command fires, or `None` for no limit.
         times: Option<u32>,
-        /// When it last gave a command. Two lines that cause each other's occurrences would never let time pass otherwise.
+        /// When the command last fired. It fires at most once per instant, because two commands that trigger each other would otherwise
+        /// stop time.
         last: Option<Micros>,
     },
 }
 
-/// A command that waits.
+/// A deferred command and its condition.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Waiting {
-    /// The number of the command that asked for it.
+    /// The id of the command that registered it.
     id: u64,
     until: Until,
-    /// The whole line: what it does may only make sense after what it waits for.
+    /// The whole `after`, `on` or `wait on` command, because the inner command may not be valid without its trigger.
     line: Rc<Command>,
 }
 
-/// What a line does later; `None` if somebody only wants to know when it occurs.
+/// The inner command of `after` or `on`. `None` for `wait on`, which only waits.
 fn act(line: &Command) -> Option<&Rc<Command>> {
     match line {
         Command::After { command, .. } | Command::On { command, .. } => Some(command),
@@ -43,34 +44,35 @@ fn act(line: &Command) -> Option<&Rc<Command>> {
     }
 }
 
-/// A command to be given now.
+/// A deferred command that must be applied now.
 pub(super) struct Due {
-    /// The number of the command that asked for it.
+    /// The id of the command that registered it.
     pub(super) id: u64,
     pub(super) command: Rc<Command>,
-    /// The request that has occurred, if it was one.
+    /// The request that triggered the command, if any.
     pub(super) request: Option<Ticket>,
 }
 
-/// The commands that wait, in the order in which they were asked for.
+/// The deferred commands, in the order in which they were registered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Later {
     waiting: Vec<Waiting>,
-    /// The lines whose time has come, with their numbers.
+    /// The commands that have fired but have not been applied yet, with their ids.
     due: VecDeque<(u64, Rc<Command>, Option<Ticket>)>,
-    /// Requests that have been looked at and are still with their servers.
+    /// Requests that have already been matched against the triggers and that their servers are still handling.
     seen: Vec<Ticket>,
 }
 
 impl Later {
-    /// Gives the command of a line after a delay.
+    /// Registers an `after` command, which fires after `delay`.
     pub(super) fn after(&mut self, id: u64, delay: Micros, line: &Command, cluster: &mut Cluster) {
         let at = cluster.now + delay;
         cluster.set_alarm(at);
         self.waiting.push(Waiting { id, until: Until::Instant(at), line: Rc::new(line.clone()) });
     }
 
-    /// Gives the command of a line whenever something occurs. Brokers and controllers that are named must exist; a client may be declared later.
+    /// Registers a command that fires on a trigger. Brokers and controllers named in the trigger must exist, but a client may be declared
+    /// later.
     pub(super) fn on(
         &mut self,
         id: u64,
@@ -92,7 +94,7 @@ impl Later {
         Ok(())
     }
 
-    /// Forgets the commands that wait for this to occur, or for anything to.
+    /// Cancels the `on` commands with this trigger, or all of them if `what` is `None`.
     pub(super) fn off(&mut self, what: Option<&Occurrence>) {
         self.waiting.retain(|waiting| match &waiting.until {
             Until::Occurrence { occurrence, .. } if act(&waiting.line).is_some() => {
@@ -102,24 +104,24 @@ impl Later {
         });
     }
 
-    /// The numbers of the lines `on` that will be done at some time.
+    /// The ids of the triggered commands that still have a limited number of times to fire.
     pub(super) fn unfinished(&self) -> Vec<u64> {
         let is_finite = |waiting: &&Waiting| matches!(waiting.until, Until::Occurrence { times: Some(_), .. });
         self.waiting.iter().filter(is_finite).map(|waiting| waiting.id).collect()
     }
 
-    /// The lines `on` that nothing has set off.
+    /// The `on` commands that have never fired.
     pub(super) fn in_vain(&self) -> impl Iterator<Item = &Rc<Command>> {
         let is_it = |waiting: &&Waiting| matches!(waiting.until, Until::Occurrence { last: None, .. }) && act(&waiting.line).is_some();
         self.waiting.iter().filter(is_it).map(|waiting| &waiting.line)
     }
 
-    /// Whether a command of this number still waits.
+    /// Whether the command with this id is still registered.
     pub(super) fn has(&self, id: u64) -> bool {
         self.waiting.iter().any(|waiting| waiting.id == id)
     }
 
-    /// The alarm of this number has rung.
+    /// Handles the alarm of the `after` command with this id.
     pub(super) fn wake(&mut self, id: u64, now: Micros) {
         let Later { waiting, due, .. } = self;
         waiting.retain(|waiting| {
@@ -131,14 +133,14 @@ impl Later {
         });
     }
 
-    /// Takes in what has happened.
+    /// Matches a fact against the triggers.
     pub(super) fn hear(&mut self, cluster: &Cluster, entry: &Entry) {
         if !self.waiting.is_empty() {
             self.occurs(cluster.now, None, |occurrence| is_fact(cluster, occurrence, entry));
         }
     }
 
-    /// The next command that is due, now that the cluster is about to hand out its next delivery.
+    /// The next due command. Call this before the cluster dispatches its next delivery, which may be a trigger.
     pub(super) fn next(&mut self, cluster: &Cluster) -> Option<Due> {
         if self.due.is_empty() && !self.waiting.is_empty() {
             self.look(cluster);
@@ -147,7 +149,7 @@ impl Later {
         act(&line).map(|command| Due { id, command: command.clone(), request })
     }
 
-    /// Looks at the request that is handed out next.
+    /// Matches the request that will be delivered next against the triggers.
     fn look(&mut self, cluster: &Cluster) {
         let Some((_, Delivery::Request { to, from, ticket, request })) = cluster.network.deliveries.front() else { return };
         if self.seen.contains(ticket) {
@@ -164,7 +166,7 @@ impl Later {
         });
     }
 
-    /// Something has occurred: whoever waits for it counts it, and does what it wants to do.
+    /// Counts a match for every trigger that satisfies `is_it`, and queues the commands that fire.
     fn occurs(&mut self, now: Micros, request: Option<Ticket>, is_it: impl Fn(&Occurrence) -> bool) {
         let Later { waiting, due, .. } = self;
         waiting.retain_mut(|waiting| {
@@ -190,10 +192,10 @@ impl Later {
     }
 }
 
-/// Whether a request is of this kind and between these nodes.
+/// Whether a request has the trigger's API, sender and receiver.
 fn is_request(occurrence: &Occurrence, cluster: &Cluster, (from, to): (NodeId, NodeId), request: &Request) -> bool {
     let is_node = |name: &NodeName, node: NodeId| cluster.node_name(node) == *name;
-    // Followers fetch as consumers do, and brokers forward what administrators ask: that isn't what is meant, unless `from` says so.
+    // Follower fetches and forwarded admin requests use the same APIs as clients. They match only if `from` names the server.
     let repeats = || matches!(request, Request::Fetch(_) | Request::FetchMetadata(_) | Request::ListOffsets { .. } | Request::Admin(_));
     let is_server = || cluster.brokers.contains_key(&from.0) || cluster.controllers.contains_key(&from.0);
     request.api().name() == occurrence.name
@@ -201,11 +203,11 @@ fn is_request(occurrence: &Occurrence, cluster: &Cluster, (from, to): (NodeId, N
         && occurrence.from.as_ref().map_or_else(|| !(repeats() && is_server()), |name| is_node(name, from))
 }
 
-/// Whether a fact is what somebody waits for. Internal topics have to be named.
+/// Whether a fact matches the trigger. A fact about an internal topic matches only if the trigger names its subject.
 fn is_fact(cluster: &Cluster, occurrence: &Occurrence, entry: &Entry) -> bool {
     let name: &'static str = (&entry.fact).into();
     let is_kind = match &entry.fact {
-        // The partition has lost its leader.
+        // The partition lost its leader, which does not count as an election.
         Fact::LeaderElected { to: ..0, .. } => false,
         Fact::IsrChanged { from, to, .. } if occurrence.name == "IsrShrink" => to.len() < from.len(),
         Fact::IsrChanged { from, to, .. } if occurrence.name == "IsrExpand" => to.len() > from.len(),

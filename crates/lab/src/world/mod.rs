@@ -1,4 +1,4 @@
-//! The world: a cluster, and those who observe it. Commands go in, facts come out.
+//! The world: a cluster and its observers. It takes commands and emits facts.
 
 pub mod account;
 mod answers;
@@ -37,20 +37,21 @@ use std::rc::Rc;
 use store::Unreadable;
 use trace::Entry;
 
-/// A cluster with its observers. They hear each fact before the next node acts, and change nothing in the cluster: commands do.
+/// A cluster with its observers. The observers receive each fact before the next node runs. Only commands change the cluster, never
+/// observers.
 #[derive(Clone, Debug)]
 pub struct World {
     pub cluster: Cluster,
-    /// What became of every record.
+    /// Tracks the fate of every record.
     pub ledger: RecordLedger,
-    /// Who waits for which command.
+    /// Tracks pending commands and their output.
     answers: Answers,
-    /// What is to be done later.
+    /// The deferred commands of `after` and `on`.
     later: Later,
     /// Facts not drained yet, oldest first.
     pub facts: Vec<Entry>,
-    /// Reads the text of the command `world`. It is a pointer so that the linker can drop the readers of all state, a tenth of the code, from a
-    /// program that only uses [`World::without_loader`].
+    /// Loads the stored world of a `world` command. This is a function pointer so that the linker can drop the state deserializers, a tenth
+    /// of the code, from a program that only uses [`World::without_loader`].
     load: fn(&str) -> Result<World, Unreadable>,
 }
 
@@ -74,12 +75,12 @@ impl World {
         World::default()
     }
 
-    /// The same, but it refuses the command `world`.
+    /// Like [`World::new`], but the world rejects the `world` command.
     pub fn without_loader() -> World {
         World::with_loader(|_| Err(Unreadable::Version))
     }
 
-    /// This world before its first command.
+    /// A new, empty world with the same loader as this one.
     pub fn blank(&self) -> World {
         World::with_loader(self.load)
     }
@@ -89,13 +90,16 @@ impl World {
         World { cluster, ledger, answers, later, facts, load }
     }
 
-    /// Applies a command, or refuses it and stays as it is. An answer may take simulated time: poll [`World::take_answer`].
+    /// Applies a command. Its output may take simulated time: poll [`World::take_answer`].
+    ///
+    /// # Errors
+    /// Returns a [`Refusal`] if the command is not possible in the current state. The world is then unchanged.
     pub fn apply(&mut self, command: &Command) -> Result<CommandId, Refusal> {
         let is_first = matches!(command, Command::Cluster(_) | Command::World(_));
         if is_first == self.created.is_some() {
             return Err(Refusal::ClusterFirst);
         }
-        // What comes from outside is never refused. Another command may change something before it is, so it is tried on a copy.
+        // `Command::Outside` is never rejected. Other commands may change state before they are rejected, so they run on a clone.
         if let Command::Outside(_) = command {
             return self.accept(command);
         }
@@ -105,11 +109,11 @@ impl World {
         Ok(id)
     }
 
-    /// Applies a command that may be refused half done.
+    /// Applies a command. On an error, the world may be partly modified.
     fn accept(&mut self, command: &Command) -> Result<CommandId, Refusal> {
         if let Command::World(text) = command {
             *self = (self.load)(text).map_err(Refusal::World)?;
-            // The commands after it have the numbers that they had.
+            // Do not consume an id, so that later commands keep their original ids.
             return Ok(CommandId(0));
         }
         self.cluster.replies.clear();
@@ -121,7 +125,7 @@ impl World {
         Ok(CommandId(id))
     }
 
-    /// Gives a command to whoever carries it out, and says what it waits for.
+    /// Routes a command to the component that executes it. Returns the condition for its completion, if it is not complete yet.
     fn give(&mut self, id: u64, command: &Command) -> Result<Option<Pending>, Refusal> {
         self.cluster.attribute_to(id);
         match command {
@@ -138,7 +142,7 @@ impl World {
         Ok(None)
     }
 
-    /// What a command that waits for nothing prints.
+    /// The output of a command that completes immediately.
     fn answer(&mut self, command: &Command) -> Vec<String> {
         match command {
             Command::Describe(what) => describe::describe(self, what),
@@ -150,22 +154,23 @@ impl World {
         }
     }
 
-    /// The lines `on` that have waited in vain until now.
+    /// The `on` commands that have not fired so far.
     pub fn waits_in_vain(&self) -> impl Iterator<Item = &Rc<Command>> {
         self.later.in_vain()
     }
 
-    /// Takes a command's answer, once there is one; empty if the command prints nothing.
+    /// Takes a command's output, or returns `None` if it is not available yet. The output is empty if the command prints nothing.
     pub fn take_answer(&mut self, id: CommandId) -> Option<Vec<String>> {
         self.answers.take(id)
     }
 
-    /// Takes what programs outside are told by the last step or command. The next one forgets it, since a replay tells nobody.
+    /// Takes the replies to external clients from the last step or command. The next step or command discards them, since a replay has no
+    /// clients to send them to.
     pub fn take_replies(&mut self) -> Vec<Reply> {
         std::mem::take(&mut self.cluster.replies)
     }
 
-    /// How many commands have no answer yet.
+    /// The number of commands that have not completed yet.
     pub fn waiting(&self) -> usize {
         self.answers.waiting()
     }
@@ -180,7 +185,7 @@ impl World {
         true
     }
 
-    /// Lets the cluster hand out its messages, then finishes the commands that have what they waited for.
+    /// Delivers the cluster's messages and runs due deferred commands, then completes the commands whose conditions are met.
     fn settle(&mut self) {
         self.observed(Cluster::tell);
         loop {
@@ -195,14 +200,14 @@ impl World {
         }
     }
 
-    /// Gives the commands that have waited for this. If one is no longer possible, nothing happens: somebody was faster.
+    /// Applies the deferred commands that are due. A command that is no longer possible is ignored.
     fn do_what_is_due(&mut self) {
         while let Some(Due { id, command, request }) = self.later.next(&self.cluster) {
             if let (Command::Fault { fault, call: None }, Some(request)) = (&*command, request) {
                 self.cluster.attribute_to(id);
                 self.cluster.inject(request, *fault);
             } else {
-                // Nobody waits for its answer.
+                // The output of a deferred command is discarded.
                 _ = self.give(id, &command);
                 self.cluster.forget_undeliverable();
             }
@@ -210,7 +215,7 @@ impl World {
         }
     }
 
-    /// Tells the observers what happens meanwhile.
+    /// Runs `act` on the cluster, with a callback that passes the emitted facts to the observers.
     fn observed<T>(&mut self, act: impl FnOnce(&mut Cluster, &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> T) -> T {
         let World { cluster, ledger, answers, later, facts, .. } = self;
         act(cluster, &mut |cluster, entries| {
@@ -219,7 +224,7 @@ impl World {
                 answers.hear(&entry.fact);
                 later.hear(cluster, entry);
             }
-            // Mostly the earlier ones have been taken, and nothing has to be copied.
+            // Usually the earlier facts have been drained, so a swap avoids copying.
             if facts.is_empty() { std::mem::swap(facts, entries) } else { facts.append(entries) }
         })
     }
@@ -238,12 +243,12 @@ impl World {
         while self.step_until(at) {}
     }
 
-    /// Sets the clock to `at`, before which nothing is due.
+    /// Advances the clock to `at`. No event may be due before that time.
     pub fn idle_to(&mut self, at: Micros) {
         self.cluster.idle_to(at);
     }
 
-    /// Lets messages take other times from here on, as in another run.
+    /// Reseeds the randomness of message latencies, so that the run continues with different timing.
     pub fn change_chance(&mut self, number: u64) {
         self.cluster.change_chance(number);
     }
@@ -253,13 +258,13 @@ impl World {
         std::mem::take(&mut self.facts)
     }
 
-    /// Whether a record was sent by `send`, and not by a steady stream.
+    /// Whether a record was sent by a `send` command rather than by a `rate` stream.
     pub fn is_by_hand(&self, record: RecordId) -> bool {
         self.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.has_sent(record)) && self.answers.has_sent(record)
     }
 
-    /// Whether a record that was sent with acks=0 has come to nothing: the present leader doesn't have it, and no request carries it. Its producer
-    /// never hears of that.
+    /// Whether a record sent with acks=0 is lost: the current leader does not have it, and no request in flight carries it. The producer is
+    /// never notified.
     pub fn is_gone(&self, sent: &Sent) -> bool {
         if sent.answer != Answer::Unasked {
             return false;
@@ -273,7 +278,7 @@ impl World {
             }
             _ => false,
         };
-        // A slow disk keeps requests waiting.
+        // The request may still be queued on a broker with a slow disk.
         let is_slow = |broker: &Broker| broker.disk.latency > 0 && self.is_up(NodeId(broker.id));
         !self.messages().any(|(_, request, answer)| answer.is_none() && carries(request)) && !self.brokers.values().any(is_slow)
     }

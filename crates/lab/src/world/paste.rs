@@ -1,5 +1,5 @@
 //! Parses the output of `kafka-topics.sh --describe`, `kafka-configs.sh --describe` and `kafka-metadata-quorum.sh describe`. Every line is
-//! either understood or an error, and an error costs no more than its line.
+//! either understood or reported as an error, and an error affects only its own line.
 //!
 //! The formats are those of `TopicCommand`, `ConfigCommand` and `MetadataQuorumCommand` in 4.1.1, and older ones where they differ.
 
@@ -13,13 +13,13 @@ use crate::kafka::metadata::registration::{NO_LEADER, PartitionRegistration};
 use std::borrow::Cow;
 use std::rc::Rc;
 
-/// A topic can have so many partitions here.
+/// The maximum number of partitions of an imported topic.
 const MOST_PARTITIONS: i32 = 10_000;
 
-/// What a line should have contained.
+/// The input that was expected where a pasted line has an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expected {
-    /// A line of one of the tools.
+    /// A line in the output format of one of the tools.
     Line,
     /// A field of `kafka-topics.sh --describe`.
     Field,
@@ -28,7 +28,7 @@ pub enum Expected {
     Number,
     /// Broker ids separated by commas.
     Ids,
-    /// No id twice.
+    /// A list without duplicate ids.
     Once,
     /// Only ids of replicas.
     Replicas,
@@ -36,15 +36,15 @@ pub enum Expected {
     Leader,
     /// A partition that was not described before.
     NewPartition,
-    /// Fewer partitions than this.
+    /// A partition number or count within the limit.
     FewerPartitions,
-    /// Fewer brokers than this.
+    /// A number of brokers within the limit.
     FewerBrokers,
-    /// A line `All configs for … are:` before it.
+    /// A preceding line `All configs for … are:`.
     Section,
     /// `name=value sensitive=… synonyms={…}`.
     Config,
-    /// A configuration that Kafka takes.
+    /// A configuration that Kafka accepts.
     Valid(Box<ConfigError>),
     /// A list of nodes in brackets.
     Nodes,
@@ -52,7 +52,7 @@ pub enum Expected {
     Status,
 }
 
-/// What is wrong with a line.
+/// An error in a pasted line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// Byte position in the line.
@@ -64,7 +64,7 @@ pub struct Problem {
     pub instead: Option<String>,
 }
 
-/// What a line turned out to be.
+/// The result of parsing one pasted line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     Blank,
@@ -74,31 +74,35 @@ pub enum Verdict {
     Wrong(Problem),
 }
 
+/// A pasted line and the result of parsing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     pub text: Rc<str>,
     pub verdict: Verdict,
 }
 
+/// A broker that appears in the pasted text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broker {
     pub id: i32,
     pub rack: Option<Rc<str>>,
 }
 
+/// A partition that appears in the pasted text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Partition {
     pub number: i32,
-    /// Index of its line.
+    /// The index of the line that describes the partition.
     pub line: usize,
     /// `None` if that line was not understood.
     pub state: Option<PartitionRegistration>,
 }
 
+/// A topic that appears in the pasted text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
     pub name: Rc<str>,
-    /// The `PartitionCount` of its own line.
+    /// The `PartitionCount` in the topic's header line.
     pub count: Option<i32>,
     pub configs: Configs,
     /// Ordered by number.
@@ -106,41 +110,41 @@ pub struct Topic {
 }
 
 impl Topic {
-    /// How many partitions it has, described or not.
+    /// The number of partitions, including those that the text does not describe.
     pub fn size(&self) -> usize {
         let last = self.partitions.last().map_or(0, |partition| partition.number + 1);
         self.count.unwrap_or(0).max(last) as usize
     }
 }
 
-/// Something worth mentioning that is not an error.
+/// A note about the import that is not an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Remark {
     /// The leader is not the preferred one.
     NotPreferred { partition: String, leader: i32, preferred: i32, is_in_isr: bool },
     /// These replicas are up but not in the ISR. They won't fetch the partition.
     OutOfIsr { partition: String, brokers: Vec<i32> },
-    /// A broker that no leader has in its ISR, so it will be stopped.
+    /// This broker is not in the ISR of any partition that has a leader, so it will be stopped.
     Stopped { broker: i32 },
-    /// Brokers have higher ids than there are here, so all are numbered anew.
+    /// Some broker ids exceed the simulation's maximum, so all brokers are renumbered.
     Renumbered { ids: Vec<i32> },
-    /// So many partitions of the topic are not described, or not understood. They will be in sync, on brokers of the others.
+    /// This many partitions of the topic are not described or not understood. They will be in sync, on the brokers of its other partitions.
     Undescribed { topic: Rc<str>, partitions: usize },
     /// Replicas that never join the ISR by themselves. Only Confluent Server has them, so they are left out.
     Observers { partition: String, brokers: Vec<i32> },
     /// Kafka has no such configuration, so it is left out.
     UnknownConfig { name: String },
-    /// Older versions allow this value. Now the nearest that is allowed is taken.
+    /// Only older versions allow this value, so the nearest valid value is used.
     OutOfRange { name: String, value: String, taken: Cow<'static, str> },
-    /// Brokers have different values. They will all have the first one's.
+    /// The brokers have different values for this configuration. The first broker's value is used for all.
     Differs { name: String },
     /// The topic has no partitions, so it is left out.
     NoPartitions { topic: Rc<str> },
-    /// The controllers will have other ids.
+    /// The controllers will get different ids.
     Voters { ids: Vec<i32> },
 }
 
-/// A parsed text.
+/// The cluster description parsed from pasted tool output.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Paste {
     pub lines: Vec<Line>,
@@ -154,9 +158,9 @@ pub struct Paste {
     pub configs: Configs,
     /// Whether the cluster has eligible leader replicas, as far as its partitions show.
     pub has_elr: bool,
-    /// Brokers that are known to be up even if they are in no ISR. The tools don't say that.
+    /// Brokers that are known to be up even if they are in no ISR. The tools' output does not include this.
     pub running: Vec<i32>,
-    /// Nodes that follow the quorum without a vote: brokers, or controllers that are no voters.
+    /// Nodes that follow the quorum without a vote: brokers, or controllers that are not voters.
     pub observers: Vec<i32>,
     pub remarks: Vec<Remark>,
 }
@@ -178,7 +182,7 @@ impl Part<'_> {
     fn number(self) -> Read<i32> {
         self.text.parse().map_err(|_| {
             let mut numbers = self.text.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty());
-            // More than one number would be a guess.
+            // Suggest a correction only if the text contains exactly one number.
             let only = numbers.next().filter(|digits| digits.len() < 10 && numbers.next().is_none());
             self.wrong(Expected::Number, only.map(str::to_owned))
         })
@@ -213,7 +217,7 @@ impl Part<'_> {
     }
 }
 
-/// All different numbers in a text, separated by commas.
+/// The distinct numbers in a text, separated by commas.
 fn nearest_ids(text: &str) -> Option<String> {
     let mut ids: Vec<&str> = Vec::new();
     for id in text.split(|c: char| !c.is_ascii_digit()) {
@@ -276,20 +280,22 @@ fn words(line: &str) -> Vec<Part<'_>> {
     words
 }
 
-/// What was probably meant. The tools print names of other versions, too, and these must not be taken for another.
+/// The known word that `word` is probably a typo of. The match is strict, so that a name from another Kafka version is not mistaken for a
+/// typo.
 fn typo<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     const EDITS: usize = 2;
     nearest(word, known).filter(|near| distance(&word.to_ascii_lowercase(), &near.to_ascii_lowercase()) <= EDITS)
 }
 
-/// Splits a line into fields and their values. A name ends the value before it even without a blank, because many pages lose the tabs.
+/// Splits a line into fields and their values. A field name ends the previous value even without whitespace, because many web pages drop
+/// the tabs.
 fn fields(line: &str) -> Read<Vec<(&'static str, Part<'_>)>> {
-    // Each with its name, where that begins, and where its value begins.
+    // Each entry is the field name, the start of the name and the start of the value.
     let mut found: Vec<(&'static str, usize, usize)> = Vec::new();
     for (colon, _) in line.match_indices(':') {
         let before = &line[..colon];
         let name = FIELDS.into_iter().filter(|name| before.ends_with(name)).max_by_key(|name| name.len());
-        // Configurations can have colons, and only this follows them.
+        // Configuration values can contain colons, and only `MarkedForDeletion` can follow them.
         if found.last().is_some_and(|(last, ..)| *last == "Configs") && name != Some("MarkedForDeletion") {
             continue;
         }
@@ -301,7 +307,7 @@ fn fields(line: &str) -> Read<Vec<(&'static str, Part<'_>)>> {
             return Err(word.wrong(Expected::Field, Some(near.to_owned())));
         }
         if !word.text.is_empty() {
-            // A field of another version has no name here.
+            // A field from another version gets an empty name.
             found.push((name.unwrap_or(""), begin, colon + 1));
         }
     }
@@ -323,7 +329,7 @@ fn given<'a>(fields: &[(&'static str, Part<'a>)], name: &'static str, line: &str
     field(fields, name).ok_or(end)
 }
 
-/// What the following lines are about.
+/// The section of the output that the following lines belong to.
 #[derive(Clone, PartialEq)]
 enum Section {
     None,
@@ -334,13 +340,13 @@ enum Section {
     Other,
     /// The table of `describe --replication`.
     Replication,
-    /// A list of nodes that goes on: voters, or observers.
+    /// A list of voters or observers that continues on the next line.
     Nodes {
         are_voters: bool,
     },
 }
 
-/// Whether a line is one that the tools, their scripts or Java print beside the output.
+/// Whether a line is noise from the shell, the tools' scripts or the JVM rather than part of the output.
 fn is_aside(line: &str) -> bool {
     const BEGINNINGS: &[&str] = &[
         "$",
@@ -364,6 +370,7 @@ fn is_aside(line: &str) -> bool {
     BEGINNINGS.iter().any(|beginning| line.starts_with(beginning)) || TOOLS.iter().any(|tool| line.contains(tool))
 }
 
+/// Parses pasted tool output. Errors are reported per line, in [`Paste::lines`].
 pub fn read(text: &str) -> Paste {
     let mut paste = Paste::default();
     let mut section = Section::None;
@@ -376,22 +383,22 @@ pub fn read(text: &str) -> Paste {
 }
 
 impl Paste {
-    /// The number of lines with a problem.
+    /// The number of lines with an error.
     pub fn wrong(&self) -> usize {
         self.lines.iter().filter(|line| matches!(line.verdict, Verdict::Wrong(_))).count()
     }
 
-    /// The number of lines that had to be understood.
+    /// The number of lines that are neither blank nor ignored.
     pub fn counted(&self) -> usize {
         self.lines.iter().filter(|line| !matches!(line.verdict, Verdict::Blank | Verdict::LeftOut)).count()
     }
 
-    /// Whether there is a cluster to build. What was not understood is left out of it.
+    /// Whether the text describes a cluster that can be built. Lines with errors are left out of that cluster.
     pub fn is_cluster(&self) -> bool {
         !self.brokers.is_empty()
     }
 
-    /// The text with the suggested correction of a line.
+    /// The whole text, with the suggested correction applied to the line at index `line`.
     pub fn mended(&self, line: usize) -> String {
         let mut text = String::new();
         for (at, one) in self.lines.iter().enumerate() {
@@ -412,7 +419,7 @@ impl Paste {
         let trimmed = line.trim();
         let words = words(line);
         let Some(first) = words.first().copied() else { return Ok(Verdict::Blank) };
-        // In a quotation, a mark stands before it.
+        // In quoted text, a marker such as `>` precedes `Topic:`.
         if words.iter().take(2).any(|word| word.text.starts_with("Topic:")) {
             *section = Section::None;
             return self.topic_line(line).map(|()| Verdict::Understood);
@@ -423,7 +430,7 @@ impl Paste {
         }
         if let Some((title, configs)) = trimmed.split_once(" are").filter(|(title, _)| title.contains("onfig") && title.contains(" for ")) {
             *section = self.section(&words)?;
-            // Until 2.4, a topic's configurations stood on the same line.
+            // Until 2.4, a topic's configurations were printed on the same line.
             if let (Section::Topic(topic), false) = (&*section, configs == ":") {
                 let (at, topic) = (first.at + title.len() + " are".len(), self.topic(topic));
                 self.topic_configs(topic, line, Part { at, text: configs })?;
@@ -521,7 +528,7 @@ impl Paste {
         field(fields, "Configs").map_or(Ok(()), |configs| self.topic_configs(topic, line, configs))
     }
 
-    /// Reads `name=value,name=value`. One that is wrong doesn't cost the others.
+    /// Parses `name=value,name=value`. An invalid entry does not prevent the others from being read.
     fn topic_configs(&mut self, topic: usize, line: &str, configs: Part<'_>) -> Read<()> {
         // A piece without `=` belongs to the value before it: `cleanup.policy=compact,delete`.
         let mut pieces: Vec<Part<'_>> = Vec::new();
@@ -554,7 +561,7 @@ impl Paste {
         Ok(())
     }
 
-    /// The value that a configuration will have; none if Kafka no longer has it, or not yet. Invalid values and likely typos are errors.
+    /// The value to use for a configuration, or `None` if this Kafka version does not have it. Invalid values and likely typos are errors.
     fn value(&mut self, scope: Scope, piece: Part<'_>, name: &str, value: &str) -> Read<Option<Rc<str>>> {
         let Err(error) = config::check(scope, name, value) else { return Ok(Some(value.into())) };
         match error.expected {
@@ -715,7 +722,7 @@ impl Paste {
 
     // ---- kafka-metadata-quorum.sh
 
-    /// Parses a line of `describe --status`, and says what follows it.
+    /// Parses a line of `describe --status`, and returns the section of the following lines.
     fn status(&mut self, name: &str, line: &str, first: Part<'_>) -> Read<Section> {
         let behind = first.at + first.text.len();
         let rest = line.get(behind..).unwrap_or("");
@@ -777,9 +784,9 @@ impl Paste {
         }
     }
 
-    /// Adds what can only be known at the end: which observers are brokers, and anything to remark on.
+    /// Completes the result after the last line: decides which observers are brokers, and adds the remaining remarks.
     fn close(&mut self) {
-        // Where controllers have higher ids than all brokers, an observer among them is a controller, too.
+        // If all voters have higher ids than all brokers, an observer with an id in the voters' range is a controller too.
         let first_voter = self.voters.first().copied().unwrap_or(i32::MAX);
         let are_above = self.brokers.iter().all(|broker| broker.id < first_voter)
             && (!self.brokers.is_empty() || self.observers.iter().any(|id| *id < first_voter));

@@ -41,7 +41,7 @@ impl fmt::Display for Quoted<'_> {
     }
 }
 
-/// A word that is not a value. It needs quotes if it is empty, or if it would be read as an option.
+/// A positional argument. It also needs quotes if it is empty or would be parsed as an option.
 pub(super) struct Alone<'a>(pub(super) &'a str);
 
 impl fmt::Display for Alone<'_> {
@@ -60,7 +60,7 @@ pub(super) fn joined<T: fmt::Display>(items: &[T], separator: &str) -> String {
     text
 }
 
-/// A duration in the largest unit that divides it.
+/// Displays a duration in the largest unit that divides it evenly.
 pub struct Span(pub Micros);
 
 impl fmt::Display for Span {
@@ -170,7 +170,7 @@ impl fmt::Display for Occurrence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)?;
         match &self.about {
-            // It would be read as what happens then.
+            // Unquoted, the word would be parsed as the start of the action.
             Some(about) if begins_act(about) => write!(f, " {}", Quoted(about))?,
             Some(about) => write!(f, " {}", Alone(about))?,
             None => {}
@@ -205,7 +205,7 @@ impl fmt::Display for Describe {
     }
 }
 
-/// A partition as a word of its own.
+/// Formats a partition as a positional argument.
 pub(super) fn one(partition: &TopicPartition) -> String {
     Alone(&partition.to_string()).to_string()
 }

@@ -1,6 +1,6 @@
-//! Judges what a run was to keep, by its account: kept or broken, with the proof and the instant.
+//! Evaluates a run's promises from its account: whether each was kept or broken, with the evidence and the instant.
 //!
-//! Whatever asks that uses this: a test run's report, the page, and the search for failures that break a promise. So it needs no text.
+//! Test reports, the page and the search for failures that break a promise all use this module, so it produces no text.
 
 use super::account::{Again, Case, Client, Report};
 use super::command::Promise;
@@ -8,40 +8,40 @@ use super::{World, describe};
 use crate::sim::{Micros, SECOND};
 use crate::world::script::answer_matches;
 
-/// How a promise was kept or broken.
+/// Whether a promise was kept, with the evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub promise: Promise,
     pub is_kept: bool,
-    /// How many records speak against it; of a kept promise, how many it was judged by.
+    /// For a broken promise, the number of violating records. For a kept promise, the number of records checked.
     pub records: u64,
-    /// The worst case, also of a promise that was kept in spite of it.
+    /// The worst case, which may be set even if the promise was kept.
     pub worst: Option<Case>,
-    /// Whether these records are missing before later ones. The worst case is the record behind the first hole.
+    /// Whether `records` counts records that are missing before later ones. The worst case is then the record after the first gap.
     pub has_holes: bool,
-    /// What was read again.
+    /// The largest range of records that was read twice.
     pub again: Option<Again>,
-    /// What the command answered in the end.
+    /// For [`Promise::Answer`], the output of `describe` at the end of the run.
     pub answer: Vec<String>,
 }
 
 impl Verdict {
-    /// The instant at which it was at its worst.
+    /// The instant of the worst case.
     pub fn at(&self) -> Option<Micros> {
         self.again.as_ref().map(|again| again.at).or_else(|| self.worst.as_ref().map(Case::at))
     }
 
-    /// The number of the fact behind it.
+    /// The number of the fact that shows the worst case.
     pub fn fact(&self) -> Option<u64> {
         self.again.as_ref().map(|again| again.fact).or_else(|| self.worst.as_ref()?.fact)
     }
 }
 
 impl Promise {
-    /// What holds for every application that works with Kafka's guarantees. These count where a run has no promises of its own.
+    /// The promises that apply to every application that relies on Kafka's guarantees. They are checked if a run declares no promises.
     pub const USUAL: [Promise; 3] = [Promise::NothingLost, Promise::StoredOnce, Promise::KeyOrder];
 
-    /// Judges a run by its account and the world in which it ended.
+    /// Evaluates the promise against a run's report and its final world.
     pub fn judge(&self, report: &Report, world: &World) -> Verdict {
         let worst = &report.worst;
         let acknowledged = || report.all(|tally| tally.acknowledged);
@@ -80,16 +80,16 @@ impl Promise {
         }
     }
 
-    /// Whether it says nothing of a run without consumers.
+    /// Whether the promise is meaningful only for a run with consumers.
     pub fn needs_readers(&self) -> bool {
         matches!(self, Promise::NothingReadLost | Promise::ReadWithin(_) | Promise::ReadOnce)
     }
 
-    /// How long a run has to go on after its last act, until it is certain whether the promise is kept.
+    /// How long a run must continue after its last action before the verdict is certain.
     pub fn patience(&self) -> Micros {
         match self {
             Promise::ReadWithin(span) | Promise::OnlineWithin(span) => *span,
-            // The cluster settles.
+            // Give the cluster time to settle.
             Promise::Answer { .. } => SECOND,
             _ => 0,
         }

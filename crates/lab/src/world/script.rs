@@ -1,8 +1,8 @@
-//! Scenario files: commands with their expected answers. A file can be printed again without changing a byte.
+//! Scenario files: commands with their expected output. A parsed file can be printed again byte for byte.
 //!
-//! A command starts when those before it have their answers. `@9.427123 kill 1` gives it at that instant instead (in seconds since the
-//! start), whatever is still waiting, after everything due by then; `@9.427123+2 kill 1` comes after only two steps of that very instant.
-//! An instant on a line of its own belongs to the next command, or is where the run ends.
+//! A command is applied once the previous commands have completed. `@9.427123 kill 1` applies it at that timestamp instead (in seconds
+//! since the start), after all events due by then, even if earlier commands are still pending. `@9.427123+2 kill 1` applies it after only
+//! two steps of that instant. A timestamp on a line of its own applies to the next command, or marks the end of the run.
 
 use std::fmt::Write;
 
@@ -13,33 +13,37 @@ use super::grammar::parse_timed;
 /// A command of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// The command's line, from 1.
+    /// The command's line number, starting at 1.
     pub line_no: usize,
-    /// The comment above it, without `#`.
+    /// The comment above the command, without `#`.
     pub comment: Option<String>,
-    /// When it is given; `None` if it waits for the answers of the commands before it.
+    /// The command's timestamp, or `None` if it waits for the previous commands to complete.
     pub when: Option<When>,
     pub command: Command,
-    /// The lines of the expected answer, if the file has one.
+    /// The lines of the expected output, if the file has any.
     pub expected: Option<Vec<String>>,
-    /// The text of the file up to the answer.
+    /// The source text from the end of the previous step up to the expected output.
     text: String,
 }
 
+/// A parsed scenario file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Script {
     pub steps: Vec<Step>,
-    /// Where the run ends; `None` if it ends with the last answer.
+    /// The timestamp at which the run ends, or `None` if it ends when the last command completes.
     pub end: Option<When>,
-    /// The text after the last answer.
+    /// The source text after the last step.
     rest: String,
 }
 
-/// The line between a command and its answer.
+/// The line between a command and its expected output.
 pub const ANSWER: &str = "----";
 
 impl Script {
-    /// Parses a file. An error has the number of the line, from 1.
+    /// Parses a scenario file.
+    ///
+    /// # Errors
+    /// Returns the number (starting at 1) and the error of the first malformed line.
     pub fn parse(text: &str) -> Result<Script, ScenarioError> {
         let mut script = Script::default();
         let mut comment: Option<String> = None;
@@ -48,7 +52,7 @@ impl Script {
         while let Some((raw, line_no)) = lines.next() {
             let line = bare(raw);
             let answers = match script.steps.last_mut() {
-                // This line begins an answer only directly below a command.
+                // The separator starts an expected output only directly below a command.
                 Some(step) if line == ANSWER && step.expected.is_none() && script.rest.is_empty() => Some(step),
                 _ => None,
             };
@@ -91,8 +95,8 @@ impl Script {
         Ok(script)
     }
 
-    /// Prints the file with these answers, one per command, instead of its own. An empty answer prints nothing, and commands without one
-    /// (if the run stopped) print none.
+    /// Prints the file with `answers`, one per command, in place of its expected output. Prints no output for a command whose answer is
+    /// empty, or missing because the run stopped.
     pub fn print(&self, answers: &[Vec<String>]) -> String {
         let mut text = String::new();
         let mut answered = false;
@@ -101,7 +105,7 @@ impl Script {
             text.push_str(&step.text);
             let answer = answers.get(i).map_or(&[][..], Vec::as_slice);
             answered = !answer.is_empty();
-            // A file may state explicitly that there is no answer.
+            // A file may state explicitly that a command has no output.
             if answered || step.expected.as_ref().is_some_and(Vec::is_empty) {
                 if !text.ends_with('\n') {
                     text.push('\n');
@@ -123,7 +127,7 @@ impl Script {
         comment.and_then(|comment| comment.lines().next()).unwrap_or_default().trim()
     }
 
-    /// How many commands come before the first instant: they set the scene up.
+    /// The number of setup commands, which are those before the first timestamp.
     pub fn opening(&self) -> usize {
         self.steps.iter().take_while(|step| step.when.is_none()).count()
     }

@@ -9,11 +9,11 @@ use super::command::{
 use crate::sim::{MILLISECOND, Micros};
 use std::rc::Rc;
 
-/// What to say beside a block.
+/// A hint shown beside an exported block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Note {
     None,
-    /// There is no script for this. The commands are for a shell on this host, or on each of these.
+    /// Kafka has no script for this. The block holds shell commands to run on the listed hosts.
     OnHost(String),
     /// There is neither a script nor a shell command. The block has the scenario's own line.
     Nothing,
@@ -27,15 +27,15 @@ pub enum Note {
     Terminals,
 }
 
-/// A piece of a block's text.
+/// A fragment of a block's text: literal text or a placeholder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Piece {
     pub text: String,
-    /// Whether the user has to replace it.
+    /// Whether this is a placeholder that the user has to replace.
     pub to_fill: bool,
 }
 
-/// The export of one command.
+/// The shell commands exported for one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block {
     /// The time passed to [`ShellScripts::block`].
@@ -61,7 +61,7 @@ pub struct ShellScripts {
 }
 
 const SERVERS: &str = "--bootstrap-server $B";
-/// Longer scripts continue on the next line.
+/// The width in characters at which a command continues on the next line.
 const WIDTH: usize = 64;
 
 impl ShellScripts {
@@ -320,7 +320,7 @@ impl ShellScripts {
                 self.plain(&format!("/{partition}/00000000000000000000.log"));
                 Note::ScriptOnHost("…".to_owned())
             }
-            // The rest has no tool of Kafka's, and is written as it is.
+            // Kafka has no tool for the remaining commands, so print them unchanged.
             _ => self.scenario(command),
         })
     }
@@ -465,7 +465,7 @@ impl ShellScripts {
         let value = send.value.as_deref().unwrap_or("v");
         self.plain("i=0; while :; do ");
         match send.key.as_deref() {
-            // The keys take turns.
+            // Cycle through the keys.
             Some(keys) => {
                 self.plain("for k in");
                 for key in keys.split(',') {

@@ -1,7 +1,7 @@
-//! Stores a world as text, with which a run can begin in place of `cluster`. So a recording need not go back to the start.
+//! Serializes a world as text. A run can begin with that text instead of `cluster`, so a recording need not go back to the start.
 //!
-//! A checksum finds damage. What it lets pass is taken as it is: whoever makes a world by hand can make one that no cluster comes to, and then an
-//! assertion may end the run.
+//! A checksum detects corruption, but the state is not validated. A hand-crafted world can be in a state that no cluster reaches, and may
+//! then fail an assertion.
 
 use super::World;
 use super::answers::Answers;
@@ -15,11 +15,11 @@ use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 use serde::{Deserialize, Serialize};
 
-/// To be increased whenever a type of the state changes. `tests/stored.rs` notices.
+/// The format version. Increase it whenever a type in the state changes; `tests/stored.rs` checks this.
 const VERSION: u8 = 6;
-/// The most bytes that a text may unpack to: a short link can't fill the memory.
+/// The maximum decompressed size, so that a short link cannot exhaust memory.
 const MOST: usize = 256 << 20;
-/// Half as small again would take ten times as long.
+/// A higher level would shrink the text further, but take ten times as long.
 const DEFLATE_LEVEL: u8 = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -31,24 +31,24 @@ struct Stored {
     chunks: SharedChunks,
 }
 
-/// Why a text is no world.
+/// Why a stored world cannot be loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unreadable {
-    /// It is damaged, or was never one.
+    /// The text is corrupt or is not a stored world.
     Damaged,
-    /// Another version of this program has stored it.
+    /// The world was stored by an incompatible version of this program.
     Version,
 }
 
 impl World {
-    /// Everything that the run depends on from here on, for [`pack`]. Most records of stock clients are left out.
+    /// Serializes all state needed to continue the run, for [`pack`]. Most records of stock clients are omitted.
     pub fn store(&self) -> Vec<u8> {
         let World { mut cluster, ledger, answers, later, .. } = self.clone();
         let chunks = SharedChunks::take_from(cluster.logs_mut());
         postcard::to_allocvec(&Stored { cluster, ledger, answers, later, chunks }).expect("all of the state can be stored")
     }
 
-    /// The world that was stored as this text.
+    /// Loads a world from the text that [`pack`] produced.
     pub(super) fn stored(text: &str) -> Result<World, Unreadable> {
         let data = URL_SAFE_NO_PAD.decode(text).map_err(|_| Unreadable::Damaged)?;
         let [version, a, b, c, d, deflated @ ..] = &data[..] else { return Err(Unreadable::Damaged) };
@@ -65,7 +65,7 @@ impl World {
     }
 }
 
-/// The text of a stored world, for the command `world`.
+/// Compresses and encodes a stored world as the argument of the `world` command.
 pub fn pack(stored: &[u8]) -> String {
     let deflated = compress_to_vec(stored, DEFLATE_LEVEL);
     let checksum = crc32c::crc32c(&deflated).to_be_bytes();

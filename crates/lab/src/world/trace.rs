@@ -5,7 +5,7 @@ use crate::kafka::timer::Timer;
 use crate::sim::{Micros, NodeId, Origin};
 use serde::{Deserialize, Serialize};
 
-/// What a node reacted to.
+/// The kind of input that a node was handling when it emitted a fact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Cause {
     Command,
@@ -23,13 +23,13 @@ pub struct Entry {
     pub at: Micros,
     pub node: NodeId,
     pub cause: Cause,
-    /// What led to it. Nodes that report no fact of their own pass on the origin they received.
+    /// The command or earlier fact that led to this fact. A node that emits no fact of its own passes on the origin that it received.
     pub origin: Origin,
     pub fact: Fact,
 }
 
 impl Entry {
-    /// What its fact is about.
+    /// The subject of the fact, or else the node that emitted it.
     pub fn subject(&self) -> Subject<'_> {
         self.fact.subject().unwrap_or(Subject::Node(self.node))
     }

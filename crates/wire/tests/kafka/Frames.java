@@ -1,4 +1,4 @@
-// Writes a request and a response of each API in each version, with a value in every field, in the bytes of Kafka's own classes:
+// Serializes a request and a response for each API and version with Kafka's own classes, with a value in every field:
 //   java -cp kafka-clients-4.4.0.jar:slf4j-api.jar tests/kafka/Frames.java messages > tests/kafka/frames.txt
 import java.io.File;
 import java.nio.ByteBuffer;
@@ -35,7 +35,7 @@ public class Frames {
         System.out.println(name + " " + version + " " + HexFormat.of().formatHex(frame.array(), 0, frame.limit()));
     }
 
-    /** A value of the type, another one each time. */
+    /** Generates a value of the given type, a different one on each call. */
     static Object fill(Type type) {
         if (type instanceof Schema schema) {
             var struct = new Struct(schema);

@@ -1,12 +1,12 @@
-//! Frames that Kafka's own classes wrote: `Frames.java` says how.
+//! Loads the reference frames, which `Frames.java` generates with Kafka's own classes.
 
 use kafka_wire::{ApiKey, Bytes, RequestHeader};
 
 pub(crate) struct Frame {
     pub(crate) is_request: bool,
-    /// The header of the request, also for a response.
+    /// The request header. For a response, this is the header of the corresponding request.
     pub(crate) header: RequestHeader,
-    /// Header and message, without the length before them.
+    /// The header and the message, without the length prefix.
     pub(crate) bytes: Bytes,
 }
 

@@ -1,4 +1,4 @@
-//! How two runs compare that stand side by side: the outcomes, the first difference with its reason, and ways to go on.
+//! The comparison of two side-by-side runs: their outcomes, the first difference with its cause, and follow-up actions.
 
 use crate::app::act::{Act, Time};
 use crate::app::stage::racks::{ComparisonView, DifferenceView};
@@ -10,7 +10,7 @@ use yew::prelude::*;
 #[function_component]
 pub(super) fn Comparison(ViewProps { ui, view }: &ViewProps<ComparisonView>) -> Html {
     let ComparisonView { change, stopped, outcomes, first, led_to, count, passed, next } = &**view;
-    // The row that was pressed has gone.
+    // Focus the panel, because the row that the user clicked no longer exists.
     let place = use_node_ref();
     let panel = place.clone();
     use_effect_with(change.clone(), move |_| focus_unless_held(&panel));

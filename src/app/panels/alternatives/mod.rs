@@ -1,4 +1,4 @@
-//! What could have been different in the run, and what that would have made of it: twins of the run are tried, a little in every frame.
+//! The "Change one thing" panel's state: simulates twins of the run, each with one change, spread over many frames.
 
 mod comparison;
 mod view;
@@ -16,7 +16,7 @@ pub(super) use view::entry;
 use view::{AlternativesView, Panel};
 use yew::{Html, html};
 
-/// How many steps twins do between two looks at the clock.
+/// How many steps the twins simulate between two checks of the frame's time budget.
 const STEPS: usize = 500;
 
 #[derive(Default)]
@@ -26,7 +26,7 @@ pub(crate) struct AlternativesState {
 }
 
 impl AlternativesState {
-    /// Goes on trying for a frame; true if there was something left to try.
+    /// Simulates twins for one frame's time budget. Returns true if there was work left.
     pub(crate) fn advance(&mut self, screen: &Screen) -> bool {
         if screen.open.page != RailPage::Alternatives {
             self.all = None;
@@ -37,7 +37,7 @@ impl AlternativesState {
         }
         let player = &screen.run.session.borrow().player;
         let lab = &player.lab;
-        // While time runs, all that is told is about one instant.
+        // During playback, keep the results for one fixed instant. Restart only when paused.
         let is_other =
             |all: &mut Alternatives| !player.playing && (all.run().now(), all.run().commands().len()) != (lab.now(), lab.applied());
         if screen.run.has_moved || self.all.as_mut().is_some_and(is_other) {
@@ -62,7 +62,7 @@ impl AlternativesState {
         set_if_changed(&mut self.view, view);
     }
 
-    /// The rail's page: what could have been different, or how the run that stands beside this one compares.
+    /// Renders the list of alternatives, or the comparison if a twin is shown side by side.
     pub(crate) fn view(&self, ui: &Ui, run: &RunView) -> Html {
         match run.racks.change() {
             Some(_) => html! { <Comparison {ui} view={&run.racks.comparison} /> },

@@ -1,4 +1,4 @@
-//! The panel "Change one thing": how the run went, and what each change would have made of it. A row opens as a run of its own.
+//! Renders the "Change one thing" panel: the run's outcome, and the outcome with each change. Clicking a row opens that twin.
 
 use crate::app::act::{Act, RailPage, Time};
 use crate::app::ui::{Ui, ViewProps, aria};
@@ -14,13 +14,13 @@ pub(crate) struct AlternativesView {
     pub(crate) at: AttrValue,
     pub(crate) outcome: Outcome,
     pub(crate) rows: Vec<Alike>,
-    /// Time has gone on since.
+    /// Whether the playhead has moved since the results were computed.
     pub(crate) is_old: bool,
-    /// The run has more than what was repeated.
+    /// Whether the run continues past the playhead, and so past the part that was repeated.
     pub(crate) is_in_past: bool,
 }
 
-/// What leads here from a lost record.
+/// Renders the button that opens this panel from a lost record.
 pub(crate) fn entry(ui: &Ui) -> Html {
     html! {
         <button type="button" class="button alternatives-entry" onclick={ui.act(Act::Open(RailPage::Alternatives))}>

@@ -1,8 +1,7 @@
-//! The console: lines of the scenario language, what they answered, and what was wrong with the last one.
+//! The console's state: the entered scenario lines, their output, and the error for the last line.
 
 pub(crate) mod view;
 
-use kafka_playground::world::error::{LineError};
 use crate::app::act::{Act, Tab};
 use crate::app::run_view::RunView;
 use crate::app::screen::Screen;
@@ -11,27 +10,27 @@ use crate::app::ui::Ui;
 use kafka_playground::lab::change::Change;
 use kafka_playground::text::{Word, help, twin};
 use kafka_playground::world::apply::Refusal;
+use kafka_playground::world::error::LineError;
 use kafka_playground::world::grammar::ParseError;
 use std::rc::Rc;
 use view::{Console, ConsoleError, ConsoleLine};
 use wasm_bindgen_futures::spawn_local;
 use yew::{Html, html};
 
-/// How many lines are kept.
 const ROOM: usize = 30;
 
 #[derive(Default)]
 pub(crate) struct ConsoleState {
     lines: Rc<Vec<ConsoleLine>>,
     last: u64,
-    /// The line that waits for the comparison which it began.
+    /// The number of the `twin` line that is waiting for its comparison result.
     compares: Option<u64>,
 }
 
 impl ConsoleState {
-    /// Does what a line asks for.
+    /// Executes a line that the user entered.
     pub(crate) fn line(&mut self, line: &str, screen: &mut Screen) {
-        // A phone's sheet must be open for its answer to be seen.
+        // On a phone, the sheet must be open for the output to be visible.
         screen.open.tab(Tab::Console);
         if let Some(answer) = help(screen.ui.lang, line) {
             screen.run.refused = None;
@@ -51,7 +50,8 @@ impl ConsoleState {
         match screen.run.taken(given, line) {
             Some(Given::Command(answer)) => {
                 let (number, on) = (self.asked(line), screen.ui.on.clone());
-                // A run that was left answers no more. A server should, unless it is gone.
+                // A local command gets no result once the user leaves its run. In a live run, a missing result means that the server is
+                // unreachable.
                 let is_live = screen.run.session.borrow().player.is_live();
                 let silence = is_live.then(|| vec![screen.ui.say(Word::ClusterSilent).to_owned()]);
                 spawn_local(async move { on.emit(Act::Answered(number, answer.await.ok().or(silence))) });
@@ -61,7 +61,7 @@ impl ConsoleState {
         }
     }
 
-    /// A line was taken; gives the number that its answer comes back with.
+    /// Adds an accepted line to the history and returns the number that identifies its output.
     fn asked(&mut self, line: &str) -> u64 {
         self.last += 1;
         let lines = Rc::make_mut(&mut self.lines);
@@ -72,7 +72,7 @@ impl ConsoleState {
         self.last
     }
 
-    /// The answer of a line; none when its run was left before, and nobody will ever answer it.
+    /// Stores the output of line `number`. `None` means that the user left the run before the output arrived, so the line is removed.
     pub(crate) fn answered(&mut self, number: u64, answer: Option<Vec<String>>) {
         let lines = Rc::make_mut(&mut self.lines);
         let Some(at) = lines.iter().position(|line| line.number == number) else { return };
@@ -82,7 +82,7 @@ impl ConsoleState {
         }
     }
 
-    /// Answers the line that began a comparison, once there is one or it was closed.
+    /// Completes the pending `twin` line once its comparison has finished or was closed.
     pub(crate) fn refresh(&mut self, screen: &Screen) {
         let Some(number) = self.compares else { return };
         let answer = screen.run.racks.pair().map(|pair| {
@@ -101,7 +101,7 @@ impl ConsoleState {
     }
 }
 
-/// The line with the word that may have been meant.
+/// Returns the line with the misspelled word replaced by the closest match.
 fn mended(error: &LineError, line: &str) -> Option<Rc<str>> {
     let (found, nearest) = match error {
         LineError::Unreadable(ParseError { found, nearest, .. }) | LineError::Refused(Refusal::Unknown { found, nearest }) => {

@@ -1,6 +1,5 @@
-//! The console: one field that takes lines of the scenario language, and what they answered.
+//! The console component: an input field for scenario lines, and their output.
 
-use kafka_playground::world::error::{LineError};
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
 use js_sys::Reflect;
@@ -8,29 +7,29 @@ use kafka_playground::lab::is_whole;
 use kafka_playground::scene::complete::{Completion, complete};
 use kafka_playground::scene::view::ClusterView;
 use kafka_playground::text::{Word, line_error};
+use kafka_playground::world::error::LineError;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{DataTransfer, HtmlElement, HtmlInputElement};
 use yew::html::Scope;
 use yew::prelude::*;
 
-/// How many words are shown to choose from.
 const SHOWN: usize = 20;
 
-/// A line that was given.
+/// A line in the console's history.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ConsoleLine {
     pub(crate) number: u64,
     pub(crate) line: Rc<str>,
-    /// None until the playhead reaches it.
+    /// The line's output. `None` until the playhead reaches it.
     pub(crate) answer: Option<Rc<str>>,
 }
 
-/// Why the last line was not done.
+/// Why the last line was rejected.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ConsoleError {
     pub(crate) error: LineError,
-    /// The line that may have been meant, to try instead.
+    /// A suggested correction of the line.
     pub(crate) instead: Option<Rc<str>>,
 }
 
@@ -39,39 +38,39 @@ pub(crate) struct ConsoleProps {
     pub(crate) ui: Ui,
     /// The last lines, oldest first.
     pub(crate) lines: Rc<Vec<ConsoleLine>>,
-    /// What was wrong with the line in the field.
+    /// The error for the line in the input field.
     pub(crate) error: Option<Rc<ConsoleError>>,
-    /// What can be named in a line.
+    /// The source of the names for tab completion.
     pub(crate) cluster: Rc<ClusterView>,
 }
 
 pub(crate) enum ConsoleMsg {
-    /// Enter, or its button.
+    /// The user pressed Enter or the submit button.
     Enter,
-    /// The line before, as ↑ does in a shell.
+    /// Recall the previous line from the history, like ↑ in a shell.
     Earlier,
-    /// The line after.
+    /// Recall the next line from the history.
     Later,
-    /// Another line in the field.
+    /// Replace the content of the input field.
     Replace(Rc<str>),
-    /// Tab.
+    /// Apply a tab completion.
     Complete(Completion),
     /// The line in the field changed.
     Typed,
-    /// The answers have been read.
+    /// Hide the output.
     Close,
 }
 
 pub(crate) struct Console {
     field: NodeRef,
     answers: NodeRef,
-    /// How many lines back the field shows; 0: none of them.
+    /// How many lines back in the history the input field is, or 0 if no line is recalled.
     recalled: usize,
-    /// The words that the last Tab left to choose from.
+    /// The candidates from the last tab completion.
     choices: Vec<String>,
-    /// The newest line or its answer is still to be scrolled to.
+    /// Whether the next render must scroll to the newest line or its output.
     is_new: bool,
-    /// The last line whose answer was closed.
+    /// The number of the newest line whose output the user has hidden.
     closed: u64,
 }
 
@@ -80,7 +79,7 @@ impl Console {
         self.field.cast()
     }
 
-    /// Shows the line so many back.
+    /// Puts the history entry from `back` lines ago into the input field.
     fn recall(&mut self, lines: &[ConsoleLine], input: &HtmlInputElement, back: usize) {
         self.recalled = back.min(lines.len());
         let line = lines.get(lines.len() - self.recalled);
@@ -127,7 +126,7 @@ impl Component for Console {
         had_choices || !self.choices.is_empty()
     }
 
-    /// A line that was taken leaves the field; one that was not stays to be mended.
+    /// Clears the input field once its line is accepted. A rejected line stays so that the user can correct it.
     fn changed(&mut self, ctx: &Context<Self>, old: &ConsoleProps) -> bool {
         let newest = |props: &ConsoleProps| props.lines.last().map(|line| line.number);
         if newest(ctx.props()) != newest(old)
@@ -140,7 +139,7 @@ impl Component for Console {
         true
     }
 
-    /// A long answer is read from its beginning.
+    /// Scrolls to the start of the newest output, so that long output is read from the top.
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
         if std::mem::take(&mut self.is_new)
             && let Some(answers) = self.answers.cast::<HtmlElement>()
@@ -158,7 +157,7 @@ impl Component for Console {
             event.prevent_default();
             ConsoleMsg::Enter
         });
-        // The field has one line; a scenario with its own cluster has many.
+        // The input field holds a single line, so a pasted multi-line scenario is submitted directly.
         let onpaste = ui.act_of(|event: Event| {
             let pasted = Reflect::get(&event, &"clipboardData".into()).ok()?.dyn_into::<DataTransfer>().ok()?.get_data("text").ok()?;
             let is_scenario = pasted.trim().contains('\n') && is_whole(&pasted);
@@ -223,7 +222,7 @@ fn key(event: &KeyboardEvent, cluster: &ClusterView, choices: &[String]) -> Opti
         "Tab" if !event.shift_key() => {
             let line = event.target()?.dyn_into::<HtmlInputElement>().ok()?.value();
             let completion = complete(&line, cluster);
-            // With nothing to add or to show, Tab leaves the field, as it does everywhere.
+            // If there is nothing new to complete or list, let Tab move the focus as usual.
             if completion.line == line && (completion.choices.is_empty() || completion.choices == choices) {
                 return None;
             }

@@ -1,17 +1,17 @@
-//! Import/export: a real cluster's description pasted in and loaded as a run of its own, and this run taken away as Kafka's scripts.
+//! Import and export: loads a pasted description of a real cluster as a new run, and exports the current run as Kafka shell commands.
 
 mod pasted;
 mod picture;
 mod shell_scripts;
 pub(crate) mod view;
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::app::screen::Screen;
 use crate::app::session::runs::Source;
 use crate::app::ui::{Ui, focus};
 use kafka_playground::lab::{Lab, is_whole};
 use kafka_playground::sim::EPOCH;
 use kafka_playground::text::line_error;
+use kafka_playground::world::error::ScenarioError;
 use kafka_playground::world::paste::{self, Paste};
 use kafka_playground::world::shell_scripts::ShellScripts;
 use std::rc::Rc;
@@ -21,7 +21,7 @@ use yew::{AttrValue, Html, NodeRef, html};
 #[derive(Default)]
 pub(crate) struct InOutState {
     text: AttrValue,
-    /// It is a scenario already, as the console takes it.
+    /// Whether the pasted text is already a complete scenario.
     is_scenario: bool,
     paste: Rc<Paste>,
     refused: Option<Rc<str>>,
@@ -36,20 +36,22 @@ impl InOutState {
         *self = InOutState { text: text.to_owned().into(), is_scenario, paste: Rc::new(paste), refused: None, field };
     }
 
-    /// Mends a line as its problem proposes.
+    /// Applies the suggested correction to a pasted line.
     pub(crate) fn mend(&mut self, line: usize) {
         self.paste(&self.paste.mended(line));
         focus(&self.field);
     }
 
-    /// Starts the scenario that was pasted, or the pasted cluster if all of it is understood, as a run of its own.
+    /// Starts a new run from the pasted scenario, or from the pasted cluster description if all of it was parsed.
     pub(crate) fn load(&mut self, screen: &mut Screen) {
         let scenario = if self.is_scenario { Some(self.text.to_string()) } else { self.paste.scenario() };
         let started = scenario.map(|scenario| screen.start(&scenario, Source::Cluster));
         match started {
-            // Without traffic, minutes pass in seconds, and the controller would move leaders before they were seen.
+            // Start paused: without traffic, minutes pass in seconds, and the controller would move leaders before the user saw them.
             Some(Ok(())) => screen.run.session.borrow_mut().player.playing = false,
-            Some(Err(ScenarioError { line, cause: error })) => self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into()),
+            Some(Err(ScenarioError { line, cause: error })) => {
+                self.refused = Some(format!("{line}: {}", line_error(screen.ui.lang, &error).text()).into())
+            }
             None => {}
         }
     }

@@ -1,4 +1,4 @@
-//! What is pasted: the field, a verdict on every line, what is understood so far, and the button that loads it.
+//! The paste area of the import view: the text field, each line's parse result, a summary, and the load button.
 
 use crate::app::act::Act;
 use crate::app::ui::{Ui, aria, icon, rich};
@@ -8,9 +8,9 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-/// At most so many understood lines are shown: more would only be slow.
+/// Limits the valid lines that are shown, because more would only slow down rendering.
 const LINES: usize = 240;
-/// At most so many things of a kind are said about the cluster.
+/// The most summary entries shown per category.
 const REMARKS: usize = 12;
 
 const EXAMPLE: &str = "Topic: orders  PartitionCount: 4  ReplicationFactor: 3  Configs: min.insync.replicas=2";
@@ -39,7 +39,7 @@ pub(super) fn field(ui: &Ui, text: &AttrValue, place: &NodeRef) -> Html {
     }
 }
 
-/// Every line that is wrong, with what it should have had, and the first of the others.
+/// Renders every invalid line with its error, and the other lines up to `MAX_SHOWN_LINES`.
 pub(super) fn lines(ui: &Ui, paste: &Paste) -> Html {
     let mut rows = Vec::new();
     let mut left = 0;
@@ -101,7 +101,7 @@ fn wrong(ui: &Ui, at: usize, problem: &Problem) -> Html {
     }
 }
 
-/// What is understood, what will differ here, and which partitions are not understood.
+/// Renders the summary: the parsed brokers and topics, how the simulation will differ, and the partitions that failed to parse.
 pub(super) fn summary(ui: &Ui, paste: &Paste) -> Html {
     let lang = ui.lang;
     let brokers = (!paste.brokers.is_empty()).then(|| in_out::brokers(lang, &paste.brokers));

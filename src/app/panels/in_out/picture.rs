@@ -1,4 +1,4 @@
-//! The pasted cluster as a small picture: brokers are rows, partitions columns; a leader is a square, a follower a ring.
+//! A small diagram of the pasted cluster: brokers are rows and partitions are columns; a leader is a square and a follower is a ring.
 
 use crate::app::ui::Ui;
 use kafka_playground::scene::measure::{Face, fitted};
@@ -6,13 +6,12 @@ use kafka_playground::text::{Word, in_out};
 use kafka_playground::world::paste::{Broker, Partition, Paste, Topic};
 use yew::prelude::*;
 
-/// At most so many partitions are drawn: more would only be slow.
+/// Limits the partitions that are drawn, because more would only slow down rendering.
 const COLUMNS: usize = 160;
-/// Where the columns begin: the brokers' names stand before them.
+/// The x position of the first column. The broker names are to its left.
 const LEFT: usize = 123;
-/// From one broker to the next.
 const ROW: usize = 30;
-/// Columns at least this wide have their partition's name over them; narrower ones share their topic's.
+/// Columns at least this wide are labelled with their partition's name. Narrower columns share their topic's label.
 const NAMED: usize = 54;
 
 pub(super) fn picture(ui: &Ui, paste: &Paste) -> Html {
@@ -91,7 +90,7 @@ fn replica(partition: &Partition, broker: i32, x: usize, y: usize) -> Html {
     }
 }
 
-/// Each topic's name over all its columns, cut to their width.
+/// Renders each topic's name above its columns, truncated to their width.
 fn topic_names(topics: &[Topic], shown: usize, step: usize) -> Html {
     let mut names = Vec::new();
     let mut at = 0;

@@ -1,4 +1,4 @@
-//! This run as Kafka's own scripts, to be copied one by one or all at once.
+//! Renders the run as calls of Kafka's shell scripts, which the user can copy individually or all at once.
 
 use crate::app::act::Act;
 use crate::app::ui::{Ui, icon, rich};
@@ -6,7 +6,7 @@ use kafka_playground::text::{Word, clock_short, in_out};
 use kafka_playground::world::shell_scripts::Block;
 use yew::prelude::*;
 
-/// At most so many scripts are shown: more would only be slow.
+/// Limits the scripts that are shown, because more would only slow down rendering.
 const BLOCKS: usize = 120;
 
 pub(super) fn scripts(ui: &Ui, blocks: &[Block]) -> Html {
@@ -40,7 +40,8 @@ fn script(ui: &Ui, at: usize, block: &Block) -> Html {
     }
 }
 
-/// A button whose copying `boot.js` does: it takes the text of what the selector finds, or of the script the button belongs to.
+/// Renders a copy button. `boot.js` does the copying: it takes the text of the elements that match `selector`, or of the enclosing script
+/// if `selector` is empty.
 pub(super) fn copy(ui: &Ui, selector: &'static str, label: Word) -> Html {
     html! {
         <button type="button" class="text-button bordered" data-copy={selector} onclick={ui.act(Act::Say(ui.say(Word::CopiedText)))}>

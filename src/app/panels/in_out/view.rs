@@ -1,4 +1,4 @@
-//! In & out: a real cluster's description pasted in, with a verdict on every line, and this run taken away as Kafka's own scripts.
+//! The import/export view: a pasted cluster description with each line's parse result, and the current run as Kafka shell commands.
 
 use super::pasted::{field, lines, load, summary};
 use super::picture::picture;
@@ -14,17 +14,17 @@ use yew::prelude::*;
 #[derive(PartialEq, Properties)]
 pub(crate) struct InOutProps {
     pub(crate) ui: Ui,
-    /// What is pasted.
+    /// The pasted text.
     pub(crate) text: AttrValue,
-    /// It is a scenario.
+    /// Whether the pasted text is a complete scenario.
     pub(crate) is_scenario: bool,
-    /// The same, read.
+    /// The pasted text, parsed as a cluster description.
     pub(crate) paste: Rc<Paste>,
-    /// Why the last load was refused.
+    /// Why the last load failed.
     pub(crate) refused: Option<Rc<str>>,
-    /// Where text is pasted.
+    /// The text area for pasting.
     pub(crate) field: NodeRef,
-    /// This run as scripts.
+    /// The current run as shell commands.
     pub(crate) blocks: Rc<Vec<Block>>,
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn InOut(props: &InOutProps) -> Html {
     }
 }
 
-/// In the rail beside it: what becomes of the pasted cluster, and of the run before.
+/// Renders the rail's note on what happens to the pasted cluster and to the previous run.
 pub(crate) fn note(ui: &Ui) -> Html {
     html! {
         <section class="panel reading">

@@ -1,4 +1,5 @@
-//! Keys: a pasted or generated list, the partition that two clients choose for each key, and what adding partitions moves.
+//! The Keys view's state: a pasted or generated list of keys, the partition that two clients choose for each key, and which keys move when
+//! partitions are added.
 
 mod moves;
 mod table;
@@ -13,16 +14,16 @@ use std::rc::Rc;
 use view::{Detail, KeysView, Main};
 use yew::{AttrValue, Html, html};
 
-/// How many keys are drawn at first, and how many more each time: all of them would only be slow.
+/// How many keys are rendered initially; "more" adds a multiple of this. Rendering all keys would be slow.
 const ROWS: usize = 100;
 
 pub(crate) struct KeysState {
     text: AttrValue,
     keys: Rc<Keys>,
-    /// The two clients, by their index; the same one until the user compares.
+    /// The two compared clients, as indexes into `CLIENTS`. They are equal until the user picks a second client.
     clients: [usize; 2],
     topic: Option<Rc<str>>,
-    /// How many partitions there would be.
+    /// The increased partition count that the user wants to preview.
     more: Option<u32>,
     which: Which,
     rows: usize,
@@ -71,7 +72,7 @@ impl KeysState {
         (self.rows, self.selected) = (ROWS, None);
     }
 
-    /// Renews what is shown, for the cluster as it is now.
+    /// Rebuilds the view for the current state of the cluster.
     pub(crate) fn refresh(&mut self, screen: &Screen) {
         if screen.open.main != MainView::Keys {
             return;
@@ -135,7 +136,7 @@ impl KeysState {
         html! { <Main {ui} view={&self.view} /> }
     }
 
-    /// What the rail says about the selected key.
+    /// Renders the rail's details for the selected key.
     pub(crate) fn detail(&self, ui: &Ui) -> Html {
         html! { <Detail {ui} view={&self.view} /> }
     }

@@ -1,4 +1,4 @@
-//! More partitions: how the keys spread anew, and the button that adds the partitions in the cluster.
+//! The "More partitions" section: a diagram of how keys are redistributed, and a button that adds the partitions to the cluster.
 
 use super::view::{KeysView, topics};
 use crate::app::act::{Act, KeysAct};
@@ -11,10 +11,10 @@ use yew::prelude::*;
 
 const WIDTH: f64 = 386.0;
 const HEIGHT: f64 = 206.0;
-/// Where the bars stand: the names are outside.
+/// The x positions of the left and right bars. The partition names are outside this range.
 const LEFT: f64 = 66.0;
 const RIGHT: f64 = 314.0;
-/// With more partitions than this, the ribbons are too thin to follow.
+/// With more partitions than this, the diagram is omitted because its ribbons would be too thin to follow.
 const DRAWN: u32 = 24;
 
 pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
@@ -57,7 +57,7 @@ pub(super) fn more_partitions(ui: &Ui, view: &KeysView) -> Html {
     }
 }
 
-/// Where the bar of each partition begins and ends; its length is the number of keys.
+/// The top and height of each partition's bar. The height is proportional to the number of keys.
 fn bars(counts: &[usize]) -> Vec<(f64, f64)> {
     let gap = (56.0 / counts.len().max(1) as f64).min(7.0);
     let all = counts.iter().sum::<usize>().max(1) as f64;

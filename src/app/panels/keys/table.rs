@@ -1,4 +1,5 @@
-//! The keys by partition: a square is the first client's choice, a circle the second's, and a line joins them where they differ.
+//! The table of keys by partition. A square marks the first client's partition and a circle the second's; a line joins them where they
+//! differ.
 
 use super::view::KeysView;
 use crate::app::act::{Act, KeysAct};
@@ -9,19 +10,17 @@ use kafka_playground::scene::path::n;
 use kafka_playground::text::{Word, keys as say};
 use yew::prelude::*;
 
-/// From one key to the next.
 const ROW: f64 = 25.0;
-/// The head with the partitions' names and their records.
+/// The height of the header, which shows each partition's name and record count.
 const HEAD: f64 = 128.0;
-/// The height of the longest bar.
 const BAR: f64 = 62.0;
-/// Lanes at least this wide have room for their partition's full name, or for its number.
+/// The minimum lane width for showing a partition's full name, and for showing only its number.
 const NAMED: f64 = 70.0;
 const NUMBERED: f64 = 18.0;
-/// Lanes at least this wide have room for the numbers over their bars.
+/// The minimum lane width for showing the record counts above the bars.
 const COUNTED: f64 = 56.0;
 
-/// Where things are across the table.
+/// The horizontal layout of the table, in CSS pixels.
 struct Columns {
     width: f64,
     left: f64,
@@ -129,7 +128,7 @@ fn row(ui: &Ui, view: &KeysView, at: &Columns, y: f64, (key, places, moves): (us
     let by_key = select.clone();
     let [one, other] = places.map(|place| at.middle(place));
     let middle = y + ROW / 2.0;
-    // Letters of the name that have room before the counts.
+    // The number of characters of the key that fit before the counts.
     let letters = ((at.left - 74.0) / 7.3) as usize;
     let name =
         if row.key.chars().count() <= letters { row.key.to_string() } else { row.key.chars().take(letters - 1).chain(['…']).collect() };

@@ -1,4 +1,4 @@
-//! The view Keys: the list, the two clients, and more partitions; and what the rail says about a key.
+//! Renders the Keys view (the key list, the two clients, and added partitions) and the rail's details for a selected key.
 
 use super::moves::more_partitions;
 use super::table::table;
@@ -16,21 +16,21 @@ use yew::prelude::*;
 pub(crate) struct KeysView {
     pub(super) text: AttrValue,
     pub(super) keys: Rc<Keys>,
-    /// The two clients, by their index.
+    /// The two compared clients, as indexes into `CLIENTS`.
     pub(super) clients: [usize; 2],
-    /// For each client, how many keys it sends where the first of the two does.
+    /// For each client, the number of keys that it sends to the same partition as the first compared client.
     pub(super) agree: Vec<usize>,
     pub(super) topics: Vec<Rc<str>>,
     pub(super) topic: Option<Rc<str>>,
     pub(super) placed: Rc<Placed>,
     pub(super) moved: Rc<Moved>,
     pub(super) which: Which,
-    /// The keys that are drawn: index, partitions, and the partition that each moves to.
+    /// The rendered keys: each key's index, its partition for each client, and its new partition if it moves.
     pub(super) listed: Vec<(usize, [u32; 2], Option<u32>)>,
-    /// How many more there are.
+    /// How many keys match the filter but are not rendered.
     pub(super) hidden: usize,
     pub(super) selected: Option<usize>,
-    /// The most that are drawn.
+    /// The maximum number of keys to render.
     pub(super) rows: usize,
     /// The window's width in CSS pixels.
     pub(super) window: f64,
@@ -108,7 +108,7 @@ fn which(ui: &Ui, now: Which) -> Html {
     }
 }
 
-/// The mark of the first or the second client.
+/// Renders the symbol of the first (0) or second (1) client.
 pub(super) fn mark(which: usize) -> Html {
     html! {
         <svg class="keys-mark" viewBox="0 0 14 14" aria-hidden="true">
@@ -154,7 +154,7 @@ fn clients(ui: &Ui, view: &KeysView) -> Html {
     }
 }
 
-/// The topic whose partitions the keys go to.
+/// Renders the selector for the topic whose partitions are used.
 pub(super) fn topics(ui: &Ui, view: &KeysView) -> Html {
     let onchange = ui.act_of(|event: Event| Some(Act::Keys(KeysAct::Topic(chosen(&event)?.into()))));
     html! {
@@ -208,7 +208,7 @@ pub(crate) fn Detail(ViewProps { ui, view }: &ViewProps<KeysView>) -> Html {
     }
 }
 
-/// `murmur2 = -1281648380, & 0x7fffffff = 865835268, mod 4 = 0`.
+/// Formats the steps from a key's hash to its partition, for display.
 fn worked_out(hash: KeyHash, key: &str, partitions: u32) -> String {
     let key = key.as_bytes();
     let positive = match hash {

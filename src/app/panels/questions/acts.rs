@@ -1,4 +1,4 @@
-//! What a person does with questions: their texts are fetched, their run takes the place of the present one, and that one comes back.
+//! Handles the user's actions on questions: fetches their texts, swaps in their run, and restores the previous run.
 
 use super::{Phase, QuestionEvent, QuestionsState};
 use crate::app::act::{Act, MainView, Questions, RailPage, Sheet, Time};
@@ -20,7 +20,7 @@ impl QuestionsState {
                 if is_asked {
                     self.asks(screen);
                 } else {
-                    // The list says why not.
+                    // The list shows the error.
                     screen.open.page(RailPage::Questions);
                     self.open_shelf(screen);
                 }
@@ -49,7 +49,7 @@ impl QuestionsState {
         }
     }
 
-    /// Opens the list of questions, which is fetched the first time.
+    /// Opens the list of questions, fetching it on first use.
     pub(crate) fn open_shelf(&self, screen: &mut Screen) {
         if !self.has_shelf() {
             let on = screen.ui.on.clone();
@@ -63,17 +63,17 @@ impl QuestionsState {
         }
     }
 
-    /// Goes back to the run before.
+    /// Closes the question and returns to the previous run.
     pub(crate) fn go_back(&mut self, screen: &mut Screen) {
         self.leave(&mut screen.run.session.borrow_mut());
         screen.open.page(RailPage::None);
         screen.begin_again();
     }
 
-    /// Follows the run of the open question; true if that changed the page.
+    /// Updates the open question from its run. Returns true if the page must be re-rendered.
     pub(crate) fn follow(&mut self, screen: &mut Screen) -> bool {
         if let Some(broker) = screen.run.failed.take() {
-            // The first time, that leads to a question.
+            // The first broker failure that the user causes triggers a question.
             self.broker_failed(broker, &mut screen.run.session.borrow_mut());
             if self.asks_own() {
                 // A sheet or a drawer would cover the answers.
@@ -87,7 +87,7 @@ impl QuestionsState {
                 screen.open.page(RailPage::Question);
                 let has_trials = self.asked.as_ref().is_some_and(|asked| !asked.question.axes().is_empty());
                 if !has_trials || screen.run.scene.layout.fold != Fold::Wide {
-                    // The answer stands under the scene. The rail opens by itself only for "Try it", and only beside the scene.
+                    // The answer is shown below the scene. The rail opens automatically only for "Try it", and only in the wide layout.
                     screen.open.sheet = Sheet::Peek;
                 }
                 screen.run.moved();
@@ -102,7 +102,7 @@ impl QuestionsState {
                 screen.open.page(RailPage::None);
                 screen.run.selected = None;
             }
-            // Whatever was opened in between is closed.
+            // The user closed another panel, so return to the question's panel.
             None if screen.open.page == RailPage::None && self.phase().is_some() => {
                 screen.open.page = RailPage::Question;
                 self.present(screen);
@@ -115,7 +115,7 @@ impl QuestionsState {
         turn.is_some()
     }
 
-    /// The open question asks. The rail stays closed, so that it covers no answer.
+    /// Arranges the page for asking the open question. The rail stays closed so that it covers no answer.
     fn asks(&self, screen: &mut Screen) {
         screen.open.main = MainView::Cluster;
         screen.open.page(RailPage::Question);
@@ -125,7 +125,7 @@ impl QuestionsState {
         self.present(screen);
     }
 
-    /// Points at what the question is about, and says how it stands.
+    /// Selects the question's subject and announces its state to screen readers.
     fn present(&self, screen: &mut Screen) {
         let thing = self.points_at(screen.run.session.borrow().player.lab.world());
         if thing.is_some() {
@@ -137,14 +137,15 @@ impl QuestionsState {
     }
 }
 
-/// Fetches the question in a folder, or reads the one of a lesson, whose name holds all its texts: `LINK/NUMBER`. Then it is asked.
+/// Loads a question's texts and then asks it. `name` is either a folder to fetch, or `LINK/NUMBER` for a lesson, where the link contains
+/// all the texts.
 pub(crate) fn open(name: Rc<str>, on: &Callback<Act>) {
     let on = on.clone();
     spawn_local(async move {
         let texts = match name.rsplit_once('/') {
-            // If it has no such question, the lesson itself tells why.
+            // If the lesson has no such question, parsing the lesson reports the error later.
             Some((link, number)) => Some(number.parse().ok().and_then(|number| Texts::of_link(link, number)).unwrap_or_default()),
-            // A link can name any folder.
+            // Validate the name: it may come from an untrusted link.
             None if name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-') => {
                 let file = async |file: &str| fetch::text(&format!("questions/{name}/{file}")).await;
                 let texts = [file(FILES[0]).await, file(FILES[1]).await, file(FILES[2]).await];

@@ -1,4 +1,5 @@
-//! The open question under the scene, in the place of caption and legend: what it teaches and asks, then the answer and its reason.
+//! Renders the open question below the scene, replacing the caption and legend: the intro and question, then the answer and its
+//! explanation.
 
 use super::Phase;
 use super::panel::AskedView;
@@ -12,13 +13,13 @@ use yew::prelude::*;
 pub(crate) struct FootProps {
     pub(crate) ui: Ui,
     pub(crate) view: Rc<AskedView>,
-    /// Where the caption stands.
+    /// The caption element.
     pub(crate) place: NodeRef,
 }
 
 #[function_component]
 pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
-    // Keys answer from here, and a screen reader reads on from the question, then from the verdict.
+    // Focus the caption, so that answer keys work and a screen reader continues from the question or the result.
     let caption = place.clone();
     use_effect_with((view.number, view.phase), move |(number, _)| {
         if *number > 0 {
@@ -95,7 +96,7 @@ pub(crate) fn Foot(FootProps { ui, view, place }: &FootProps) -> Html {
     }
 }
 
-/// Asks the question again, or the next one.
+/// Renders the buttons for asking the question again and for going to the next one.
 pub(super) fn onward(ui: &Ui, has_next: bool) -> Html {
     let again = ui.say(Word::AskAgain);
     let (next, act) = if has_next { (Word::NextQuestion, Questions::Next) } else { (Word::BackToMyRun, Questions::Leave) };
@@ -109,7 +110,7 @@ pub(super) fn onward(ui: &Ui, has_next: bool) -> Html {
     }
 }
 
-/// Goes on without a guess, opens the rail where it is folded, or goes back to the run before.
+/// Renders the links that continue without a guess, open the collapsed rail, or return to the previous run.
 fn links(ui: &Ui, view: &AskedView) -> Html {
     let link = |class: Option<&'static str>, word: Word, act: Act| {
         html! { <button type="button" class={classes!("link-button", class)} onclick={ui.act(act)}>{ ui.say(word) }</button> }

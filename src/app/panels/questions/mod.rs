@@ -1,4 +1,4 @@
-//! Questions: the list of them, and the one that is open, with its run in the place of the person's own.
+//! The state of the Questions feature: the list of questions and the open question, whose run temporarily replaces the user's own.
 
 mod acts;
 mod foot;
@@ -36,48 +36,49 @@ use std::rc::Rc;
 use trials::{Trials, TrialsView};
 use yew::{AttrValue, Html, html};
 
-/// Whether a question came with a lesson, and doesn't stand on the shelf.
+/// Whether a question belongs to a lesson rather than to the built-in list.
 fn is_of_lesson(name: &str) -> bool {
     name.contains('/')
 }
 
-/// How far an open question is.
+/// The progress of an open question.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
-    /// Time stands still until there is a guess.
+    /// The run is paused until the user guesses.
     #[default]
     Asks,
-    /// The run goes on to the instant that decides.
+    /// The run plays up to the instant that decides the answer.
     Plays,
     Decided,
 }
 
-/// What became of the open question.
+/// A change in the open question's state that the page must react to.
 enum QuestionEvent {
-    /// The question about the person's own run goes on.
+    /// The question about the user's own run entered a new phase.
     Shown,
-    /// `outcome` is the fact that decided it, if one did. What is only shown is not judged.
+    /// The answer is decided. `outcome` is the number of the deciding fact, if any. `is_judged` is false for a demonstration that has no
+    /// right answer.
     Decided { outcome: Option<u64>, is_judged: bool },
-    /// The person acted: that began a run of its own, and the question waits.
+    /// The user acted on the cluster. That started a separate run and suspended the question.
     Left,
 }
 
 struct OpenQuestion {
-    /// Its folder, or its name in a lesson.
+    /// The question's folder, or its name in a lesson.
     folder: Rc<str>,
     question: Question,
     run: Run,
     phase: Phase,
     guess: Option<usize>,
     trials: Trials,
-    /// What led to the fact that decided.
+    /// The chain of causes of the deciding fact.
     causes: Vec<CauseStep>,
-    /// The values of the run that is shown, and that run as it was recorded.
+    /// The "Try it" values of the displayed run. `shown` is that run as it was recorded.
     choice: Choice,
     shown: Lab,
-    /// The run that the person came from, and whether it was playing.
+    /// The run that the user came from, and whether it was playing.
     before: (RunId, bool),
-    /// How much of the run was seen, once the question is decided.
+    /// How much of the run the user has seen, once the question is decided.
     seen: Horizon,
 }
 
@@ -87,26 +88,26 @@ pub(crate) struct QuestionsState {
     /// The lesson that was opened last.
     lesson: Rc<Vec<Section>>,
     progress: Rc<Progress>,
-    /// Why the last text can't be used; empty if it could not be fetched.
+    /// Why the last question or list could not be used. An empty string means that it could not be fetched.
     trouble: Option<Rc<str>>,
     asked: Option<OpenQuestion>,
-    /// The question about the person's own run, and whether it was asked before.
+    /// The open question about the user's own run, if any. It is asked only once: see `has_asked_own`.
     own: Option<OwnRunQuestion>,
     has_asked_own: bool,
     view: Rc<AskedView>,
-    /// The last instant of the sentence that its story tells in its own words, if it tells one.
+    /// If the question supplies its own caption for the current instant, the last instant at which that caption applies.
     own_words_until: Option<Micros>,
 }
 
 impl QuestionsState {
-    /// With what the browser remembers of earlier visits.
+    /// Creates the state with the progress that earlier visits saved in the browser.
     pub(crate) fn remembered() -> QuestionsState {
         QuestionsState { progress: Rc::new(Progress::remembered()), ..QuestionsState::default() }
     }
 
     // ---- the list
 
-    /// How many questions were answered, of how many.
+    /// The number of answered questions and the total number of questions.
     pub(crate) fn answered(&self) -> (usize, usize) {
         (self.progress.answered(), self.progress.total)
     }
@@ -127,25 +128,25 @@ impl QuestionsState {
         }
     }
 
-    /// A text is wrong, so its question can't be asked.
+    /// Records the error that prevents a question from being asked.
     fn refused(&mut self, wrong: &QuestionError) {
         self.trouble = Some(wrong.to_string().into());
     }
 
-    /// The questions in their order: those of the lesson if one of it is open, otherwise those of the shelf.
+    /// The questions in order: the lesson's if the open question belongs to a lesson, otherwise the built-in ones.
     fn entries(&self) -> impl Iterator<Item = &Entry> {
         let is_of_lesson = self.asked.as_ref().is_some_and(|asked| is_of_lesson(&asked.folder));
         if is_of_lesson { &self.lesson } else { &self.shelf }.iter().flat_map(|section| &section.entries)
     }
 
-    /// The place of the open question, from 1, and how many there are.
+    /// The 1-based position of the open question, and the number of questions.
     fn place(&self) -> (usize, usize) {
         let open = self.asked.as_ref().map(|asked| &*asked.folder);
         let place = self.entries().position(|entry| Some(&*entry.folder) == open);
         (place.map_or(0, |place| place + 1), self.entries().count())
     }
 
-    /// The next question of the lesson, or the next without an answer on the shelf, behind the open one if possible.
+    /// The lesson's next question, or the next unanswered built-in question after the open one, wrapping around.
     fn next(&self) -> Option<&Entry> {
         let open = self.asked.as_ref().map(|asked| &*asked.folder);
         let (place, _) = self.place();
@@ -166,7 +167,7 @@ impl QuestionsState {
         self.asked.as_ref().map(|asked| asked.phase)
     }
 
-    /// Reads a question and runs it. One of a lesson brings the list of the others along.
+    /// Parses a question and runs it. For a question from a lesson, also loads the lesson's list of questions.
     fn read(&mut self, name: &str, texts: &Texts) -> Result<(Question, Run), QuestionError> {
         let read = || {
             let question = Question::parse(texts)?;
@@ -177,7 +178,7 @@ impl QuestionsState {
         read().map_err(QuestionError::in_lesson)
     }
 
-    /// Asks a question in a run of its own; the present one waits.
+    /// Opens a question in a separate run and suspends the current run. Returns false if the question can't be loaded.
     fn ask(&mut self, folder: Rc<str>, texts: Option<&Texts>, session: &mut Session) -> bool {
         let (question, run) = match texts.map(|texts| self.read(&folder, texts)) {
             Some(Ok(read)) => read,
@@ -196,14 +197,14 @@ impl QuestionsState {
         let source = Source::Question { folder: folder.to_string(), title: titles(&question), shared: shown.commands().len() };
         session.open(Player::of(shown.clone()), source);
         let (trials, choice) = (Trials::of(&question), question.own());
-        // It waits until its outcome is seen, even if the page is closed before.
+        // Mark the question as paused until its outcome is seen, even if the page is closed first.
         Rc::make_mut(&mut self.progress).note(&folder, Attempt::Paused);
         let (phase, guess, causes, seen) = (Phase::Asks, None, Vec::new(), Horizon::of(&shown, false));
         self.asked = Some(OpenQuestion { folder, question, run, phase, guess, trials, causes, choice, shown, before, seen });
         true
     }
 
-    /// Lets the run go on; `option` is what the person expects. False if nothing is asked.
+    /// Records `option` as the user's guess and starts playback. Returns false if no guess is expected.
     fn guess(&mut self, option: usize, session: &mut Session) -> bool {
         if let Some(own) = &mut self.own {
             return own.guess(option, &mut session.player);
@@ -215,9 +216,9 @@ impl QuestionsState {
         true
     }
 
-    /// A broker that the person failed led something: whoever has not met the questions yet is asked what comes next, once.
+    /// Called when the user takes down a broker. A user who hasn't opened the questions yet is asked, once, which broker leads next.
     fn broker_failed(&mut self, broker: i32, session: &mut Session) {
-        // Real applications don't wait for an answer.
+        // A live run can't pause for a guess, because real applications keep running.
         let can_wait = !session.player.lab.is_followed();
         if can_wait && self.asked.is_none() && self.progress.total == 0 && !self.has_asked_own {
             self.own = OwnRunQuestion::about(&session.player.lab, broker);
@@ -226,17 +227,17 @@ impl QuestionsState {
         }
     }
 
-    /// Whether a newcomer, who has done what the first hints say, is shown the way to the questions.
+    /// Whether to point a new user, who has followed the first hints, to the questions.
     pub(crate) fn is_hinted(&self) -> bool {
         self.has_asked_own && self.own.is_none() && self.progress.total == 0
     }
 
-    /// Whether the person is asked who leads next in their own run.
+    /// Whether the user is being asked which broker leads next in their own run.
     fn asks_own(&self) -> bool {
         self.own.as_ref().is_some_and(|own| own.phase() == Phase::Asks)
     }
 
-    /// Asks the open question once more.
+    /// Asks the open question again.
     fn again(&mut self, session: &mut Session) {
         if let Some(asked) = &mut self.asked {
             (asked.phase, asked.guess) = (Phase::Asks, None);
@@ -244,7 +245,7 @@ impl QuestionsState {
         }
     }
 
-    /// Shows a run of "Try it" at its end, or the question's own where it was decided.
+    /// Shows a "Try it" run at its end, or the question's original run at the deciding instant.
     fn show(&mut self, choice: Choice, session: &mut Session) {
         let Some(asked) = &mut self.asked else { return };
         if choice == asked.question.own() {
@@ -256,38 +257,40 @@ impl QuestionsState {
         }
     }
 
-    /// The person doesn't care who leads next; false if that isn't asked.
+    /// Dismisses the question about the user's own run. Returns false if it wasn't open.
     fn leave_own(&mut self) -> bool {
         self.own.take().is_some()
     }
 
-    /// Ends the open question; one without an outcome waits. Gives the run that the person came from, and whether it was playing.
+    /// Closes the open question, which stays marked as paused if it is undecided. Returns the run that the user came from, and whether it
+    /// was playing.
     pub(crate) fn close(&mut self, session: &mut Session) -> Option<(RunId, bool)> {
         let asked = self.asked.take()?;
         asked.end(session);
         Some(asked.before)
     }
 
-    /// Goes back to the run before.
+    /// Closes the open question and returns to the previous run.
     fn leave(&mut self, session: &mut Session) {
         if let Some((run, was_playing)) = self.close(session) {
-            // It ran before, so it runs again.
+            // Ignore the result: this run loaded before, so it loads again.
             _ = session.return_to(run);
             session.player.playing = was_playing;
         }
     }
 
-    /// The open question, if its own run is shown, so that a link leads to it.
+    /// The name of the open question for use in a link, if its original run is displayed.
     pub(crate) fn shared(&self) -> Option<&str> {
         self.asked.as_ref().filter(|asked| asked.choice == asked.question.own()).map(|asked| &*asked.folder)
     }
 
-    /// The open question, as long as it has no outcome.
+    /// The name of the open question, if it is still undecided.
     pub(crate) fn waiting(&self) -> Option<&str> {
         self.asked.as_ref().filter(|asked| asked.phase != Phase::Decided).map(|asked| &*asked.folder)
     }
 
-    /// Follows the run: it stops where it asks and where it is decided, and an act in it leaves the question.
+    /// Updates the question's phase from the run. Playback stops at the asking instant and at the deciding instant, and a user command
+    /// leaves the question.
     fn advance(&mut self, session: &mut Session) -> Option<QuestionEvent> {
         if let Some(own) = &mut self.own {
             let before = own.phase();
@@ -304,7 +307,7 @@ impl QuestionsState {
             return Some(QuestionEvent::Left);
         }
         match asked.phase {
-            // Whoever presses Play wants no guess.
+            // Pressing Play skips the guess.
             Phase::Asks if player.playing => asked.phase = Phase::Plays,
             Phase::Asks if player.lab.now() > asked.run.asked_at => player.lab = asked.run.lab.clone(),
             Phase::Plays if player.lab.now() >= asked.run.decided_at => {
@@ -312,7 +315,7 @@ impl QuestionsState {
                 player.playing = false;
                 (asked.phase, asked.seen) = (Phase::Decided, Horizon::of(&player.lab, false));
                 let outcome = asked.run.outcome;
-                // The causes of one record don't explain an answer about a whole topic; the steps of the story stay then.
+                // The causes of one record don't explain an answer about a whole topic, so keep the scenario's steps in that case.
                 let traced = outcome.filter(|_| !matches!(asked.run.shows(player.lab.now()), Some(Thing::Topic(_))));
                 asked.causes = traced.map(|fact| why(&player.lab, &Cause::Fact(fact))).unwrap_or_default();
                 Rc::make_mut(&mut self.progress).note(&asked.folder, Attempt::Answered);
@@ -324,7 +327,7 @@ impl QuestionsState {
         None
     }
 
-    /// Runs a square of "Try it" while time stands still; true if there was one left.
+    /// Runs the next "Try it" case while playback is paused. Returns true if there was one left.
     pub(crate) fn try_one(&mut self, screen: &Screen) -> bool {
         let is_still = !screen.run.session.borrow().player.playing;
         self.asked
@@ -333,7 +336,7 @@ impl QuestionsState {
             .is_some_and(|asked| asked.trials.run_one(&asked.question))
     }
 
-    /// What the timeline may show.
+    /// How much of the run the timeline may reveal.
     fn horizon(&self, lab: &Lab) -> Option<Horizon> {
         if self.asks_own() {
             return Some(Horizon::of(lab, true));
@@ -342,18 +345,18 @@ impl QuestionsState {
         match asked.phase {
             Phase::Asks => Some(Horizon::of(&asked.run.lab, true)),
             Phase::Plays => Some(Horizon::of(lab, false)),
-            // What nobody has seen yet would only look like a part of the outcome.
+            // Hide the unseen rest of the run, which would look like part of the outcome.
             Phase::Decided => Some(asked.seen),
         }
     }
 
-    /// What the question points at, at this instant.
+    /// The item that the question highlights at the current instant.
     fn points_at(&self, world: &World) -> Option<Selected> {
         let asked = self.asked.as_ref()?;
         asked.run.shows(world.now).map(|thing| selected(thing, world))
     }
 
-    /// What a screen reader hears when the question asks, and when it is decided.
+    /// The screen reader announcement for when the question is asked and when it is decided.
     fn aloud(&self, lang: Lang) -> Option<String> {
         if let Some(own) = &self.own {
             return Some(own.view(lang).caption.text());
@@ -372,19 +375,19 @@ impl QuestionsState {
         })
     }
 
-    /// What stands for the name of the open question's run: without an intro, its title may give the answer away.
+    /// A neutral name for the open question's run, used while the title is hidden because it could reveal the answer.
     fn alias(&self, lang: Lang) -> Option<String> {
         self.asked.as_ref().filter(|asked| !asked.shows_title(lang))?;
         let (number, total) = self.place();
         Some(question_of(lang, number, total))
     }
 
-    /// Renews what the panels show, and what lies over the run.
+    /// Refreshes the question's panels and its overlays on the run.
     pub(crate) fn refresh(&mut self, screen: &mut Screen) {
         let (run, lang) = (&mut screen.run, screen.ui.lang);
         self.refresh_view(lang, &run.session.borrow().player.lab, [&run.narration.headline, &run.narration.because]);
         let phase = self.phase();
-        // How a topic was made says nothing about what became of its records.
+        // The explanation of how a topic was created doesn't explain what happened to its records.
         let is_explained = phase == Some(Phase::Decided) && !run.why.lines.is_empty() && !matches!(run.selected, Some(Selected::Topic(_)));
         run.overlay.name = self.alias(lang).map(AttrValue::from);
         run.overlay.targets = self.targets().map(Rc::new);
@@ -393,7 +396,7 @@ impl QuestionsState {
             Some(_) => Some(Hint::None),
             None => self.asks_own().then_some(Hint::Guess),
         };
-        // A question that asks, or has its answer, lets time stand still by itself.
+        // A question that is asking or decided pauses the run itself, so the narrator need not hold it.
         let has_stopped = self.view().is_some_and(|view| view.phase != Phase::Plays);
         if has_stopped {
             run.narration.narrator.skip();
@@ -401,7 +404,7 @@ impl QuestionsState {
         run.narration.recite(lang, self.own_words_until.map(|until| (&self.view.caption, until)));
     }
 
-    /// Renews what is said of the open question; `narration` is the caption where it has none.
+    /// Rebuilds the open question's view. `narration` is the fallback caption for when the question has none of its own.
     fn refresh_view(&mut self, lang: Lang, lab: &Lab, narration: [&Rich; 2]) {
         self.own_words_until = None;
         if let Some(own) = &self.own {
@@ -451,12 +454,12 @@ impl QuestionsState {
         set_if_changed(&mut self.view, view);
     }
 
-    /// The open question as its panels show it.
+    /// The view of the open question, if one is open.
     fn view(&self) -> Option<&Rc<AskedView>> {
         (self.asked.is_some() || self.own.is_some()).then_some(&self.view)
     }
 
-    /// What can be clicked on the scene as an answer.
+    /// The items on the scene that the user can click as an answer.
     fn targets(&self) -> Option<Targets> {
         if let Some(own) = &self.own {
             return self.asks_own().then(|| own.targets());
@@ -466,13 +469,13 @@ impl QuestionsState {
         Some(Targets { things, partition: partition(asked.run.shows(asked.run.asked_at)) })
     }
 
-    /// The rail's page.
+    /// Renders the open question's panel in the rail.
     pub(crate) fn panel(&self, Screen { ui, run, .. }: &Screen) -> Html {
         let panel = |view: &Rc<AskedView>| html! { <Panel {ui} {view} why={run.chain()} /> };
         self.view().map(panel).unwrap_or_default()
     }
 
-    /// The open question under the scene, if its own run is shown there.
+    /// Renders the open question below the scene, if its original run is displayed.
     pub(crate) fn foot(&self, Screen { ui, run, .. }: &Screen) -> Option<Html> {
         let view = self.view().filter(|view| view.is_own_run)?;
         Some(html! { <Foot {ui} {view} place={&run.narration.place} /> })
@@ -480,7 +483,7 @@ impl QuestionsState {
 }
 
 impl OpenQuestion {
-    /// Whether the title can't give the answer away. A question without an intro may count on its title being hidden.
+    /// Whether the title may be shown without revealing the answer. A question without an intro may rely on its title being hidden.
     fn shows_title(&self, lang: Lang) -> bool {
         self.phase == Phase::Decided || self.question.options().is_empty() || self.question.words(lang).get("intro").is_some()
     }
@@ -490,7 +493,7 @@ impl OpenQuestion {
         session.show(Player::of(lab));
     }
 
-    /// The person goes elsewhere. A run whose outcome was seen is kept as far as it was seen, and can go on from there.
+    /// Called when the user leaves the question. A decided run is kept up to the last instant seen, and can be continued from there.
     fn end(&self, session: &mut Session) {
         let lab = &mut session.player.lab;
         if self.phase == Phase::Decided && is_same_run(lab, &self.shown) {
@@ -501,7 +504,7 @@ impl OpenQuestion {
     }
 }
 
-/// Whether a lab still has the run that was recorded; time may have gone on since.
+/// Whether `lab` still holds the recorded run, possibly played further.
 fn is_same_run(lab: &Lab, recorded: &Lab) -> bool {
     Prefix::of(lab.commands()) == Prefix::of(recorded.commands()) && lab.end_at() >= recorded.end_at()
 }

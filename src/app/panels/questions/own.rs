@@ -1,4 +1,4 @@
-//! The first question is about the visitor's own run: who will lead the partition of the broker that they have just failed?
+//! The first question, which is about the user's own run: which broker will lead the partition whose leader they just took down?
 
 use super::Phase;
 use super::panel::AskedView;
@@ -19,7 +19,7 @@ pub(super) struct OwnRunQuestion {
     failed_at: Micros,
     /// How long the partition had no leader.
     pause: Micros,
-    /// The brokers that could take over, as they stand on the scene.
+    /// The brokers that could become leader, in the scene's order.
     heirs: Vec<i32>,
     replicas: Vec<i32>,
     phase: Phase,
@@ -28,7 +28,8 @@ pub(super) struct OwnRunQuestion {
 }
 
 impl OwnRunQuestion {
-    /// About the partition of the person's last record, if the broker led it. None if it led nothing, or nobody could take over.
+    /// Builds the question for a partition that the failed broker led, preferring that of the user's last record. Returns `None` if the
+    /// broker led no partition or no replica could take over.
     pub(super) fn about(lab: &Lab, failed: i32) -> Option<OwnRunQuestion> {
         let world = lab.world();
         let image = world.metadata()?;
@@ -56,7 +57,7 @@ impl OwnRunQuestion {
         self.phase
     }
 
-    /// Lets time run; false if nothing is asked any more.
+    /// Records the guess and starts playback. Returns false if no guess is expected.
     pub(super) fn guess(&mut self, option: usize, player: &mut Player) -> bool {
         let is_guess = self.phase == Phase::Asks && option < self.heirs.len();
         if is_guess {
@@ -66,7 +67,7 @@ impl OwnRunQuestion {
         is_guess
     }
 
-    /// Follows the run until another broker leads; false once nobody needs the question any more.
+    /// Follows the run until another broker is the leader. Returns false once the question should be dismissed.
     pub(super) fn follow(&mut self, player: &mut Player) -> bool {
         let world = player.lab.world();
         let Some(leader) = leader(world, &self.partition) else { return false };
@@ -108,7 +109,7 @@ impl OwnRunQuestion {
     }
 }
 
-/// Where the latest record went that somebody sent by hand.
+/// The partition of the latest record that the user sent manually.
 fn last_sent(lab: &Lab) -> Option<TopicPartition> {
     lab.facts().latest().find_map(|entry| match &entry.fact {
         Fact::RecordSent { partition, .. } if entry.cause == Cause::Command => Some(partition.clone()),
@@ -116,7 +117,7 @@ fn last_sent(lab: &Lab) -> Option<TopicPartition> {
     })
 }
 
-/// Whether the new leader knows that it leads.
+/// Whether the new leader has already applied its leadership.
 fn has_taken_over(world: &World, partition: &TopicPartition, leader: i32) -> bool {
     world.brokers.get(&leader).and_then(|broker| broker.replicas.get(partition)).is_some_and(|replica| replica.leader().is_some())
 }

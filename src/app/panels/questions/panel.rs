@@ -1,4 +1,5 @@
-//! The open question in the rail: the story up to where it asks; then other values to try, and the steps that led to the outcome.
+//! The open question's panel in the rail: the steps so far while it asks; afterwards, other values to try and the steps that led to the
+//! outcome.
 
 use super::Phase;
 use super::foot::onward;
@@ -12,33 +13,33 @@ use kafka_playground::text::{Rich, Word, question_of};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The open question as both of its panels show it.
+/// The open question's data for the rail panel and for the footer.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct AskedView {
-    /// Its place in the list, and how many there are; 0 for the one about the person's own run.
+    /// The question's 1-based position in the list, or 0 for the question about the user's own run.
     pub(crate) number: usize,
     pub(crate) total: usize,
-    /// None as long as it could give the answer away.
+    /// `None` while the title could reveal the answer.
     pub(crate) title: Option<Rich>,
-    /// What is taught before the question is asked.
+    /// The explanation shown before the question.
     pub(crate) intro: Option<Rich>,
     pub(crate) caption: Rich,
     pub(crate) options: Vec<Rich>,
     pub(crate) phase: Phase,
     pub(crate) guess: Option<usize>,
-    /// What proved right, once that is decided.
+    /// The index of the correct option, once the question is decided.
     pub(crate) right: Option<usize>,
-    /// A word about the mistake that was made.
+    /// Feedback on the user's wrong guess.
     pub(crate) comment: Option<Rich>,
-    /// The sentence to remember.
+    /// The one-sentence takeaway.
     pub(crate) core: Rich,
-    /// The commands of the story so far, then what led to the outcome: numbered on the scene and on the timeline too.
+    /// The scenario's commands so far or, once decided, the causes of the outcome. The scene and the timeline show the same numbers.
     pub(crate) steps: Rc<Vec<Line>>,
     pub(crate) has_next: bool,
     pub(crate) trials: Option<TrialsView>,
-    /// What is different in the run that can be seen beside this one.
+    /// The change for a twin run that the user can open side by side.
     pub(crate) twin: Option<Change>,
-    /// The run is the question's own, not one of "Try it".
+    /// Whether the displayed run is the question's original run rather than a "Try it" variant.
     pub(crate) is_own_run: bool,
 }
 
@@ -46,7 +47,7 @@ pub(crate) struct AskedView {
 pub(crate) struct PanelProps {
     pub(crate) ui: Ui,
     pub(crate) view: Rc<AskedView>,
-    /// The chain that led to the outcome.
+    /// The chain of causes of the outcome.
     pub(crate) why: Rc<Vec<Line>>,
 }
 
@@ -68,7 +69,7 @@ pub(crate) fn Panel(PanelProps { ui, view, why }: &PanelProps) -> Html {
     }
 }
 
-/// What there is to explore once the answer is known.
+/// Renders the options for exploring further once the answer is known.
 fn experiments(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
     html! {
         <>
@@ -86,7 +87,7 @@ fn experiments(ui: &Ui, view: &AskedView, why: &[Line]) -> Html {
                     <ol class="chain" aria-label={ui.say(Word::StepByStep)}>{ for why.iter().enumerate().map(|line| row(ui, line)) }</ol>
                 </details>
             }
-            // Under a run of "Try it" stands its caption, not the question with its buttons.
+            // A "Try it" run shows its caption instead of the question's footer, so the buttons are repeated here.
             if !view.is_own_run {
                 { onward(ui, view.has_next) }
             }

@@ -1,28 +1,28 @@
-//! Which questions were answered and which wait; the browser remembers it.
+//! Tracks which questions are answered or paused, and saves that in browser storage.
 
 use super::is_of_lesson;
 use crate::app::browser::storage;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// How far a person has come with a question.
+/// The user's progress on one question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Attempt {
-    /// It was left before its outcome.
+    /// The user left the question before its outcome.
     Paused,
-    /// Its outcome was seen, whatever the guess was.
+    /// The user has seen the outcome, whether or not the guess was right.
     Answered,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Progress {
-    /// How many questions there are; none before the list was opened for the first time.
+    /// The number of questions, or 0 if the list has never been opened.
     pub(crate) total: usize,
     standings: BTreeMap<Rc<str>, Attempt>,
 }
 
 impl Progress {
-    /// Reads what `remember` wrote: `20 record-kept partitions acks?`.
+    /// Loads the progress that `save` stored, such as `20 record-kept partitions acks?`.
     pub(crate) fn remembered() -> Progress {
         let text = storage::get("questions").unwrap_or_default();
         let mut words = text.split(' ');
@@ -54,12 +54,12 @@ impl Progress {
         self.of_shelf().filter(|(_, standing)| **standing == Attempt::Answered).count()
     }
 
-    /// A lesson is only passing through.
+    /// The statuses of the built-in questions. Those of lessons are neither counted nor saved.
     fn of_shelf(&self) -> impl Iterator<Item = (&Rc<str>, &Attempt)> {
         self.standings.iter().filter(|(name, _)| !is_of_lesson(name))
     }
 
-    /// Notes how far a question is. One that was answered stays so.
+    /// Sets a question's status. An answered question stays answered.
     pub(super) fn note(&mut self, folder: &Rc<str>, standing: Attempt) {
         if !self.is_answered(folder) {
             self.standings.insert(folder.clone(), standing);
@@ -67,7 +67,7 @@ impl Progress {
         }
     }
 
-    /// Takes the questions that there are; what became of others is forgotten.
+    /// Sets the list of existing questions, and drops the statuses of built-in questions that no longer exist.
     pub(super) fn list<'a>(&mut self, folders: impl Iterator<Item = &'a str>) {
         let folders: Vec<&str> = folders.collect();
         self.total = folders.len();

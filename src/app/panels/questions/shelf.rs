@@ -1,4 +1,4 @@
-//! The list of questions, each with a small picture of the instant that it asks about.
+//! The list of questions, each with a thumbnail of the instant that it asks about.
 
 use super::QuestionsState;
 use super::progress::{Attempt, Progress};
@@ -21,7 +21,7 @@ pub(crate) struct ShelfProps {
 }
 
 impl QuestionsState {
-    /// The rail's page.
+    /// Renders the list of questions in the rail.
     pub(crate) fn shelf(&self, ui: &Ui) -> Html {
         let (next, trouble) = (self.next_folder(), self.trouble.clone());
         html! { <Shelf {ui} lesson={&self.lesson} sections={&self.shelf} progress={&self.progress} {next} {trouble} /> }
@@ -78,7 +78,7 @@ fn row(ui: &Ui, entry: &Entry, progress: &Progress, is_next: bool) -> Html {
     }
 }
 
-/// Brokers by partitions, or members of a group by partitions. The questions of a lesson have none.
+/// Renders a thumbnail of brokers by partitions, or of group members by partitions. Questions from a lesson have none.
 fn picture(rows: &[Vec<Cell>]) -> Html {
     const SIZE: (f64, f64) = (38.0, 30.0);
     if rows.is_empty() {

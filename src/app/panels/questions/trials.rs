@@ -1,4 +1,4 @@
-//! "Try it": the question's run with other values, one square for each.
+//! "Try it": reruns the question with other parameter values and shows one cell per combination.
 
 use crate::app::act::{Act, Questions};
 use crate::app::ui::arrow_keys::roam;
@@ -8,10 +8,10 @@ use kafka_playground::text::{Lang, Rich, Word, square_name};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Up to so many squares are listed with what would have been right; more make a grid.
+/// Up to this many cases are shown as a list with their correct answers. More are shown as a grid.
 const LISTED: usize = 4;
 
-/// Which runs are done.
+/// Each combination of values, with its result once it has been run.
 pub(super) struct Trials(Vec<(Choice, Option<Variant>)>);
 
 impl Trials {
@@ -20,13 +20,13 @@ impl Trials {
         Trials(if question.axes().is_empty() { Vec::new() } else { choices.collect() })
     }
 
-    /// Runs the next square; false if all are done.
+    /// Runs the next case. Returns false if all are done.
     pub(super) fn run_one(&mut self, question: &Question) -> bool {
         let next = self.0.iter().position(|(_, square)| square.is_none());
         let Some((choice, square)) = next.and_then(|next| self.0.get_mut(next)) else { return false };
         match question.square(*choice) {
             Ok(done) => *square = Some(done),
-            // A question of the shelf is checked before; any other goes without what can't be run.
+            // Built-in questions are checked in advance. For other questions, drop a case that fails to run.
             Err(_) => _ = self.0.remove(next.unwrap_or_default()),
         }
         true
@@ -37,13 +37,13 @@ impl Trials {
     }
 }
 
-/// What a square shows.
+/// The data shown for one "Try it" case.
 #[derive(Clone, Debug, PartialEq)]
 struct SquareView {
     choice: Choice,
-    /// None while it runs.
+    /// `None` until the case has been run.
     ending: Option<Ending>,
-    /// What would have been the right answer.
+    /// The correct answer for this case.
     option: Option<Rich>,
     name: Rc<str>,
 }
@@ -51,9 +51,9 @@ struct SquareView {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TrialsView {
     title: Rich,
-    /// What the columns and the rows change.
+    /// The labels of the parameters that the columns and the rows vary.
     axes: Vec<Rich>,
-    /// The values, of which a common unit is left out.
+    /// The column values. In a grid, a unit that all of them share is omitted.
     columns: Vec<Rc<str>>,
     rows: Vec<Rc<str>>,
     squares: Vec<SquareView>,
@@ -85,7 +85,7 @@ impl TrialsView {
     }
 }
 
-/// Numbers without the unit that they share, and that unit.
+/// Strips the unit that all values share, and returns the bare numbers and that unit.
 fn without_unit(values: &[String]) -> (Vec<Rc<str>>, &str) {
     let unit = values.first().map_or("", |value| value.trim_start_matches(|c: char| c.is_ascii_digit()));
     let bare: Option<Vec<Rc<str>>> =
@@ -103,7 +103,7 @@ pub(super) fn trials(ui: &Ui, view: &TrialsView) -> Html {
     }
 }
 
-/// Few runs: each with its values and what would have been right.
+/// Renders a few cases as a list, each with its values and its correct answer.
 fn list(ui: &Ui, view: &TrialsView) -> Html {
     let heads: Vec<String> = view.axes.iter().map(Rich::text).collect();
     let values = |of: Choice| {
@@ -127,7 +127,7 @@ fn list(ui: &Ui, view: &TrialsView) -> Html {
     }
 }
 
-/// Many runs: a square for each. Arrow keys go from one to the next.
+/// Renders many cases as a grid. The arrow keys move between cells.
 fn grid(ui: &Ui, view: &TrialsView) -> Html {
     let square = |square: &SquareView| {
         let choice = square.choice;
@@ -200,7 +200,7 @@ fn glyph(ending: Ending) -> Html {
     html! { <svg viewBox="0 0 10 10" aria-hidden="true"><path d={path} /></svg> }
 }
 
-/// An ending in words.
+/// Renders a case's outcome as text.
 fn sign(ui: &Ui, ending: Option<Ending>) -> Html {
     let words = ending.map_or(ui.say(Word::Running), |ending| ending.text(ui.lang));
     html! { <small class={ending_class(ending)}>{ words }</small> }

@@ -1,4 +1,4 @@
-//! The question of a search, with its price: what must hold, what may fail, and how often.
+//! The search form: the promise to check, the allowed faults and their number, with an estimate of the search's cost.
 
 use crate::app::act::{Act, RailPage, Search, SearchForm};
 use crate::app::stage::rings::Ring;
@@ -17,18 +17,18 @@ use std::rc::Rc;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
-/// The promises to choose from, as they stand behind `promise`.
+/// The selectable promises, as arguments of the `promise` command.
 const PROMISES: [&str; 6] = ["nothing-lost", "nothing-read-lost", "stored-once", "key-order", "read-once", "online-within 30s"];
 
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct FormView {
-    /// Why it can't be asked like this.
+    /// Why the search is invalid.
     refused: Option<AttrValue>,
-    /// What it would take; `None` until that is known.
+    /// The estimated cost of the search, or `None` until it is known.
     price: Option<Price>,
-    /// Whether the price is about the instant on the screen. With more than one fault it is always an estimate.
+    /// Whether the estimate was computed for the displayed instant. With more than one fault it is always approximate.
     pub(super) is_price_exact: bool,
-    /// Why nothing could be found, and what to add.
+    /// If the cluster lacks a client that the search needs: the explanation, and the label of the button that adds the client.
     lacks: Option<(Word, Word)>,
     pub(super) nodes: Vec<Ring>,
     topics: Vec<Rc<str>>,
@@ -53,7 +53,8 @@ impl FormView {
     }
 }
 
-/// Why a search could find nothing in this world, and what to add.
+/// Checks whether `world` lacks a producer or consumer that the search needs. Returns the explanation and the label of the button that adds
+/// it.
 pub(super) fn lacks(world: &World, asked: &SearchForm) -> Option<(Word, Word)> {
     let has_readers = world.consumers().next().is_some() || world.share_consumers().next().is_some();
     if !has_something_to_lose(world) {

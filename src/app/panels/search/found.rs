@@ -1,4 +1,4 @@
-//! A run that breaks the promise: what led to it step by step, ready to be replayed.
+//! A run found by the search that breaks the promise, with its chain of causes, ready to be replayed.
 
 use crate::app::stage::why::Line;
 use kafka_playground::lab::link::link;
@@ -13,7 +13,7 @@ use kafka_playground::world::command::{Command, Promise};
 use std::rc::Rc;
 
 pub(super) struct FoundRun {
-    /// Stands where the search began.
+    /// Positioned at the start of the search.
     pub(super) player: Player,
     pub(super) name: String,
     pub(super) view: Rc<FoundView>,
@@ -23,20 +23,20 @@ pub(super) struct FoundRun {
 pub(crate) struct FoundView {
     pub(super) headline: String,
     pub(super) proof: Rich,
-    /// Numbered on the scene and on the timeline too, while the run is on the screen.
+    /// The chain of causes. While the run is displayed, the scene and the timeline show the same numbers.
     pub(super) steps: Rc<Vec<Line>>,
 }
 
 impl FoundRun {
-    /// Runs it. `first` is the index of the first command that the search has added.
+    /// Simulates the found scenario and explains it. `first` is the index of the first command that the search added.
     pub(super) fn new(lang: Lang, run: &Found, promise: &Promise, first: usize) -> Option<FoundRun> {
         let mut player = Player::open(&run.scenario).ok()?;
-        // What the run had lost before is another story.
+        // Ignore anything that the run lost before the search began.
         let (lab, before) = (&player.lab, player.lab.before(first)?);
         let review = lab.review_since(&before);
         let question = review.question(promise, [&before, lab.world()]);
         let mut moments: Vec<CauseStep> = question.into_iter().flat_map(|question| why(lab, &question)).map(in_effect).collect();
-        // The chain may leave out a fault that only made room for another one, and there may be none.
+        // The chain may be empty, or may omit a fault that only enabled another fault. Add those commands.
         let others = given(lab, first).into_iter().map(in_effect).filter(|moment| match &moment.what {
             What::Command(command) => moments.is_empty() || is_fault(command) && !moments.iter().any(|known| known.what == moment.what),
             _ => false,
@@ -53,13 +53,13 @@ impl FoundRun {
         Some(FoundRun { player, name: run_name(lang, &run.steps), view: Rc::new(view) })
     }
 
-    /// The fragment of an address that opens it.
+    /// The URL fragment that opens this run.
     pub(super) fn link(&self) -> String {
         link(&self.player.lab, &self.name, "")
     }
 }
 
-/// The commands from one on, as they take effect one after another.
+/// The commands from index `first` on, ordered by when they take effect.
 fn given(lab: &Lab, first: usize) -> Vec<CauseStep> {
     let delay = |command: &Command| if let Command::After { delay, .. } = command { *delay } else { 0 };
     let moment = |(_, given): (_, &Recorded)| CauseStep { at: given.when.at + delay(&given.command), ..CauseStep::given(lab, given) };
@@ -68,7 +68,7 @@ fn given(lab: &Lab, first: usize) -> Vec<CauseStep> {
     moments
 }
 
-/// A chain tells of a later command when it takes effect, so nothing needs to be said of the delay.
+/// Unwraps an `after` command. The chain lists it at the time when it takes effect, so the delay is redundant.
 fn in_effect(moment: CauseStep) -> CauseStep {
     let What::Command(given) = &moment.what else { return moment };
     let Command::After { command, .. } = &**given else { return moment };

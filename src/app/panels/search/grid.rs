@@ -1,4 +1,4 @@
-//! Every fault at every instant, a square for each: what came of it, or that it is still to be tried. A click opens that run.
+//! The grid of search cases, with one cell per fault and instant that shows its outcome. Clicking a cell opens that run.
 
 use crate::app::act::{Act, Search};
 use crate::app::ui::Ui;
@@ -9,14 +9,14 @@ use kafka_playground::text::search::square;
 use kafka_playground::world::command::Promise;
 use yew::prelude::*;
 
-/// With many brokers, only so many rows are shown. Those that break the promise come first.
+/// Limits the rows for clusters with many brokers. Once a run is found, only rows that break the promise are shown.
 const ROWS: usize = 40;
 
 pub(super) fn grid(ui: &Ui, promised: &Promise, report: &Report) -> Html {
     let numbered: Vec<(usize, &Square)> = report.squares.iter().enumerate().collect();
     let mut rows: Vec<&[(usize, &Square)]> = numbered.chunk_by(|(_, a), (_, b)| a.fault == b.fault).collect();
     let is_broken = |row: &[(usize, &Square)]| row.iter().any(|(_, square)| outcome(square) == "broken");
-    // While it searches, rows stay where they are.
+    // Filter only after a run is found, so that rows don't move during the search.
     if report.found.is_some() {
         rows.retain(|row| is_broken(row));
     }

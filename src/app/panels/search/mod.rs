@@ -1,4 +1,5 @@
-//! "Can this lose my data?": a worker looks for the fewest and mildest faults that break a promise, while the page goes on.
+//! The "Can this lose my data?" panel's state: a web worker searches for the fewest and mildest faults that break a promise, while the page
+//! stays responsive.
 
 mod form;
 mod found;
@@ -8,7 +9,6 @@ mod pace;
 mod view;
 mod work;
 
-use kafka_playground::search::fault::NodeSelector;
 use super::runs;
 use crate::app::act::{Act, RailPage, Search, SearchForm, Sheet, Time};
 use crate::app::browser::worker::Worker;
@@ -20,6 +20,7 @@ use form::FormView;
 use found::FoundRun;
 use kafka_playground::lab::change::Change;
 use kafka_playground::lab::player::Player;
+use kafka_playground::search::fault::NodeSelector;
 use kafka_playground::search::inquiry::{News, Price, Task, Tried, Wish};
 use kafka_playground::search::remedy::{ACKS_1, other_acks};
 use kafka_playground::search::report::{Question, Report};
@@ -34,34 +35,34 @@ use std::rc::Rc;
 use view::{Answer, Entry, Panel, SearchView};
 use yew::{Html, html};
 
-/// More random runs than anybody waits for.
+/// A number of random runs so large that the search continues until the user stops it.
 const UNTIL_STOPPED: usize = u32::MAX as usize;
 
 #[derive(Default)]
 pub(crate) struct SearchState {
     asked: SearchForm,
-    /// Why it can't be asked like this, in English and Korean.
+    /// Why the search is invalid, in English and Korean.
     refused: Option<[String; 2]>,
     price: Option<Price>,
-    /// The instant that the price is about.
+    /// The instant for which the estimate was computed.
     priced_at: Micros,
-    /// Prices the question, or searches.
+    /// The worker that is estimating the cost or running the search.
     worker: Option<Worker>,
     search: Option<Begun>,
     view: Rc<SearchView>,
 }
 
-/// The run that is searched.
+/// The point of a run at which a search starts.
 struct Start {
     run: RunId,
-    /// The instant from which faults strike, and how many commands the run had then.
+    /// The instant from which faults are injected. `commands` is the number of commands applied by then.
     at: Micros,
     commands: usize,
-    /// Its scenario with `acks=1`, if its producers have `acks=all`.
+    /// The run's scenario with `acks=1`, if its producers use `acks=all`.
     with_acks_1: Option<String>,
 }
 
-/// A search that has begun, and may have ended.
+/// A search that is running, stopped or finished.
 struct Begun {
     promise: Promise,
     start: Start,
@@ -73,14 +74,15 @@ struct Begun {
     remedies: Rc<Vec<Tried>>,
     found: Option<FoundRun>,
     lang: Lang,
-    /// The found run, once it was replayed.
+    /// The id of the found run, once the user has replayed it.
     replayed: Option<RunId>,
-    /// The run of the square that was opened last.
+    /// The run of the grid cell that the user opened last.
     opened: Option<RunId>,
 }
 
 impl SearchState {
-    /// The panel was opened. A search with one fault takes seconds, so it starts at once, unless there is a result for what is on the screen.
+    /// Called when the panel opens. A one-fault search takes only seconds, so it starts immediately unless a result for the displayed run
+    /// exists.
     pub(crate) fn open(&mut self, screen: &mut Screen) {
         if self.asked.faults == 1 && self.search.as_ref().is_none_or(|begun| !begun.is_about(screen) && !begun.has_random_runs()) {
             self.begin_here(screen);
@@ -142,7 +144,7 @@ impl SearchState {
         self.worker = Worker::start(task, screen.ui.on.reform(|news: Option<News>| Act::Search(Search::News(news.map(Rc::new)))));
     }
 
-    /// Searches the run on the screen, from the playhead on.
+    /// Starts a search of the displayed run from the playhead.
     fn begin_here(&mut self, screen: &mut Screen) {
         screen.pause_for_panel();
         (self.search, self.worker, self.price) = (None, None, None);
@@ -176,14 +178,14 @@ impl SearchState {
         });
     }
 
-    /// Searches the same run for more.
+    /// Searches the same run again with the wider settings in `asked`.
     fn next(&mut self, asked: &SearchForm, screen: &Screen) {
         let Some(Begun { start, report: Some(report), .. }) = self.search.take() else { return };
         self.asked = asked.clone();
         self.begin(&report.question.scenario, start, screen);
     }
 
-    /// Opens the searched run with `acks=1` as a run of its own, so that the picture shows what is searched next.
+    /// Opens the searched run with `acks=1` as a new run and searches that, so that the scene matches the search.
     fn try_acks_1(&mut self, screen: &mut Screen) {
         let Some(scenario) = self.search.take().and_then(|begun| begun.start.with_acks_1) else { return };
         match Player::open(&scenario) {
@@ -196,7 +198,7 @@ impl SearchState {
         }
     }
 
-    /// Shows the found run beside itself with another setting. It opens at its end, where all differences are known.
+    /// Shows the found run side by side with a twin that has `setting`. The playhead starts at the end, where all differences are known.
     fn compare(&mut self, setting: &str, screen: &mut Screen) {
         let from = screen.run.session.borrow().runs.present();
         self.replay(None, screen);
@@ -206,7 +208,7 @@ impl SearchState {
         screen.compared_from = Some((RailPage::Search, from));
     }
 
-    /// Goes on where it was stopped, with so many random runs in the end if there were to be none.
+    /// Resumes a stopped search. At least `random` random runs follow the exhaustive levels.
     fn go_on(&mut self, random: usize, screen: &Screen) {
         let Some(mut report) = self.search.as_ref().and_then(|begun| Some(Report::clone(begun.report.as_ref()?))) else { return };
         report.question.random = report.question.random.max(random);
@@ -216,7 +218,7 @@ impl SearchState {
         }
     }
 
-    /// Takes in what the worker tells; nothing if it broke off.
+    /// Handles a message from the worker. `None` means that the worker failed.
     fn hear(&mut self, news: Option<&News>, screen: &mut Screen) {
         let Some(begun) = &mut self.search else {
             match news {
@@ -245,7 +247,7 @@ impl SearchState {
         }
     }
 
-    /// Shows the found run from where the search began, or an instant of it.
+    /// Plays the found run from the start of the search, or shows it paused at `at`.
     fn replay(&mut self, at: Option<Micros>, screen: &mut Screen) {
         let Some(begun) = &mut self.search else { return };
         let Some(found) = &begun.found else { return };
@@ -267,12 +269,16 @@ impl SearchState {
         };
         match &mut self.search {
             Some(begun) => begun.refresh(is_open, screen),
-            // What it would take depends on the run and its instant. While time runs, the first answer serves as an estimate.
+            // The estimate depends on the run and the instant. During playback, keep the first estimate as an approximation.
             None if is_open => {
                 if (screen.run.has_moved || !is_playing && self.priced_at != now) && self.worker.is_none() {
                     self.forget_run();
                 }
-                if self.price.is_none() && self.worker.is_none() && self.refused.is_none() && let Some(question) = self.question(&screen.run.session.borrow().player.lab.scenario_so_far()) {
+                if self.price.is_none()
+                    && self.worker.is_none()
+                    && self.refused.is_none()
+                    && let Some(question) = self.question(&screen.run.session.borrow().player.lab.scenario_so_far())
+                {
                     self.start(&Task::Price(question), screen);
                     self.priced_at = now;
                 }
@@ -295,18 +301,18 @@ impl SearchState {
         set_if_changed(&mut self.view, view);
     }
 
-    /// Forgets what depends on the run: the price, and a refusal that is not about the promise.
+    /// Discards the state that depends on the run: the estimate, and any error other than an invalid promise.
     fn forget_run(&mut self) {
         (self.worker, self.price) = (None, None);
         self.refused.take_if(|_| promise(&self.asked.promise()).is_ok());
     }
 
-    /// The rail's page.
+    /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         html! { <Panel {ui} view={&self.view} /> }
     }
 
-    /// What leads to it from other pages, and how far it is.
+    /// Renders the button that opens this panel from other panels, with the search's status.
     pub(crate) fn entry(&self, ui: &Ui) -> Html {
         html! { <Entry {ui} view={&self.view} /> }
     }
@@ -316,13 +322,13 @@ fn in_both_languages(why: &SearchError) -> [String; 2] {
     [Lang::En, Lang::Ko].map(|lang| wrong(lang, why).text())
 }
 
-/// Opens a run of its own, where faults are about to strike.
+/// Opens `player` as a new run and plays it from just before the faults.
 fn show(player: &Player, name: &str, screen: &mut Screen) {
     let mut player = player.clone();
     player.playing = true;
     screen.run.session.borrow_mut().open_link(player, name);
     screen.begin_again();
-    // Where the rail lies over the scene, it would hide what was asked for.
+    // Collapse the rail, because in narrow layouts it would cover the scene.
     screen.open.sheet = Sheet::Peek;
 }
 
@@ -361,7 +367,7 @@ impl Begun {
         last.is_some_and(|(level, faults)| level.is_done && level.faults == faults)
     }
 
-    /// Whether the screen shows where the search began, or one of the runs that it found.
+    /// Whether the screen shows the search's starting point or one of the runs that it found.
     fn is_about(&self, screen: &Screen) -> bool {
         let session = screen.run.session.borrow();
         let (run, lab, start) = (session.runs.present(), &session.player.lab, &self.start);
@@ -372,7 +378,7 @@ impl Begun {
         self.report.as_ref().is_some_and(|report| report.question.random > 0)
     }
 
-    /// Whether the found run is on the screen.
+    /// Whether the found run is displayed.
     fn is_shown(&self, screen: &Screen) -> bool {
         self.replayed == Some(screen.run.session.borrow().runs.present())
     }

@@ -1,4 +1,4 @@
-//! How quickly cases are tried, and how much longer the rest of them takes.
+//! Estimates the remaining time of a search from the rate at which cases are tried.
 
 use js_sys::Date;
 use kafka_playground::sim::Micros;
@@ -6,22 +6,22 @@ use kafka_playground::sim::Micros;
 #[derive(Default)]
 pub(super) struct Pace {
     stage: usize,
-    /// When the stage began, in milliseconds, and how many cases had been tried by then.
+    /// The wall-clock time at which the stage began, in milliseconds. `tried` is the number of cases tried by then.
     began: f64,
     tried: u64,
-    /// How much longer it takes, if it goes on like this.
+    /// The estimated remaining time at the average rate so far.
     pub(super) left: Option<Micros>,
 }
 
 impl Pace {
-    /// So many cases of a stage were tried.
+    /// Records that `tried` out of `of` cases of `stage` are done, and updates the estimate.
     pub(super) fn hear(&mut self, stage: usize, tried: u64, of: u64) {
         let now = Date::now();
         if self.stage != stage || self.began == 0.0 {
             *self = Pace { stage, began: now, tried, left: None };
         }
         let (passed, done) = ((now - self.began) * 1_000.0, tried.saturating_sub(self.tried));
-        // The first second says little.
+        // The first second is too short for a reliable estimate.
         let is_known = passed > 1e6 && done > 0 && tried < of;
         self.left = is_known.then(|| (passed * of.saturating_sub(tried) as f64 / done as f64) as Micros);
     }

@@ -1,4 +1,4 @@
-//! The panel "Can this lose my data?": how far the search is, and the answer.
+//! Renders the "Can this lose my data?" panel: the search's progress and its result.
 
 use super::form::{FormView, ask};
 use super::found::FoundView;
@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// So many topics that were not tried have a button each.
+/// The most untried topics that get a button of their own.
 const TOPICS: usize = 6;
 
 #[derive(Clone, Default, PartialEq)]
@@ -31,23 +31,23 @@ pub(crate) struct SearchView {
     pub(super) answer: Option<Answer>,
 }
 
-/// As far as it is known.
+/// The result of a search so far.
 #[derive(Clone, PartialEq)]
 pub(super) struct Answer {
     pub(super) promise: Promise,
-    /// The instant from which faults strike.
+    /// The instant from which faults are injected.
     pub(super) at: Rc<str>,
-    /// The found run is on the screen.
+    /// Whether the found run is displayed.
     pub(super) is_shown: bool,
     pub(super) can_try_acks_1: bool,
     pub(super) report: Option<Rc<Report>>,
     pub(super) goes_on: bool,
-    /// Every case was tried.
+    /// Whether every case was tried.
     pub(super) is_done: bool,
     pub(super) has_broken_off: bool,
-    /// The cluster was changed since.
+    /// Whether the user has changed the cluster since the search began.
     pub(super) is_outdated: bool,
-    /// How much longer the present level takes.
+    /// The estimated remaining time for the current level.
     pub(super) left: Option<Micros>,
     pub(super) remedies: Rc<Vec<Tried>>,
     pub(super) found: Option<Rc<FoundView>>,
@@ -78,7 +78,7 @@ fn to_odds(ui: &Ui) -> Html {
     }
 }
 
-/// What leads here from other pages.
+/// The button that opens the search panel from other panels.
 #[function_component]
 pub(super) fn Entry(ViewProps { ui, view }: &ViewProps<SearchView>) -> Html {
     html! {
@@ -159,12 +159,13 @@ fn answered(ui: &Ui, asked: &SearchForm, answer: &Answer) -> Html {
     }
 }
 
-/// Whether "Tried" is true of what was found. It isn't after a stop halfway through a level, nor of a random run.
+/// Whether the run was found in a completed level, so that the "Tried" section is accurate. False after a stop within a level, and for a
+/// random run.
 fn is_found_in_whole_level(report: &Report) -> bool {
     report.levels.last().is_some_and(|level| level.is_done && level.faults > 0 && level.tally.broken > 0)
 }
 
-/// Whether the squares say something: a random run belongs to none of them.
+/// Whether the grid is informative. It isn't if a random run was found, because that run belongs to no cell.
 fn has_grid(report: &Report) -> bool {
     let is_broken = |level: &Level| level.tally.broken > 0;
     !report.squares.is_empty() && (report.found.is_none() || report.levels.iter().any(is_broken))
@@ -179,7 +180,7 @@ fn verdict(answer: &Answer) -> &'static str {
     }
 }
 
-/// What led to it. Each step leads to its instant in the run that was found.
+/// Renders the chain of causes. Clicking a step seeks to its instant in the found run.
 fn steps(ui: &Ui, found: &FoundView) -> Html {
     let step = |line: (usize, &_)| row_to(ui, line, Act::Search(Search::Replay(Some(found.steps[line.0].at))));
     html! {
@@ -195,7 +196,7 @@ fn steps(ui: &Ui, found: &FoundView) -> Html {
     }
 }
 
-/// Settings that would have helped, and those that people trust in vain.
+/// Renders the settings that were tried as remedies, and whether each would have helped.
 fn remedies(ui: &Ui, tried: &[Tried]) -> Html {
     if tried.is_empty() {
         return Html::default();
@@ -225,7 +226,7 @@ fn remedies(ui: &Ui, tried: &[Tried]) -> Html {
     }
 }
 
-/// Each finished level is a statement.
+/// Renders the result of each level (number of faults), with a progress bar for the running level.
 fn levels(ui: &Ui, answer: &Answer, report: &Report) -> Html {
     let row = |of: &Level| {
         html! {
@@ -270,16 +271,17 @@ fn buttons(ui: &Ui, answer: &Answer) -> Html {
     }
 }
 
-/// The traffic of a search in the words of its form. Each partition has two lines, of which the second begins with `after`.
+/// Describes one line of the search's traffic in the same words as the form. Each partition has two lines; the second, which starts with
+/// `after`, is skipped.
 fn sends(ui: &Ui, command: &Command) -> Option<Html> {
     let Command::Send { producer, send } = command else { return None };
     Some(html! { <div>{ rich(&sends_meanwhile(ui.lang, producer, &[TopicPartition::new(&send.topic, send.partition?)])) }</div> })
 }
 
-/// What the verdict rests on, and what it says nothing about.
+/// Renders the search's coverage: the cases that were tried, and buttons for those that weren't.
 fn covered(ui: &Ui, asked: &SearchForm, report: &Report, goes_on: bool) -> Html {
     let question = &report.question;
-    // It ends with the first level that breaks the promise.
+    // The search stops at the first level that breaks the promise.
     let most = report.levels.last().map_or(0, |level| level.faults);
     let times: BTreeSet<Micros> = report.squares.iter().map(|square| square.at).collect();
     let ends = [times.first(), times.last()].map(|at| clock(at.copied().unwrap_or_default()));

@@ -1,4 +1,4 @@
-//! The worker's side: `www/worker.js` gives it a task and lets it go on.
+//! The worker side of the search: `www/worker.js` creates a `Work` for a task and calls it until it is done.
 #![allow(unreachable_pub)] // wasm-bindgen exports what is `pub`
 
 use js_sys::Date;
@@ -14,7 +14,7 @@ pub struct Work {
 
 #[wasm_bindgen]
 impl Work {
-    /// Takes a [`Task`].
+    /// Creates the job for a serialized [`Task`].
     #[wasm_bindgen(constructor)]
     pub fn new(task: JsValue) -> Result<Work, JsValue> {
         let (inquiry, refused) = match Inquiry::new(serde_wasm_bindgen::from_value::<Task>(task)?) {
@@ -24,14 +24,14 @@ impl Work {
         Ok(Work { inquiry, refused })
     }
 
-    /// Goes on for a while. Returns [`News`], and nothing once everything is done.
+    /// Runs the job for one time slice. Returns a serialized `JobProgress`, or `undefined` once the job is done.
     pub fn go_on(&mut self) -> Result<JsValue, JsValue> {
         let clock = || (Date::now() * 1_000.0) as Micros;
         let news = self.refused.take().map(News::Refused).or_else(|| self.inquiry.as_mut()?.advance(clock));
         Ok(serde_wasm_bindgen::to_value(&news)?)
     }
 
-    /// Hears a [`Wish`](kafka_playground::search::inquiry::Wish).
+    /// Handles a serialized `JobControl` message from the page.
     pub fn hear(&mut self, wish: JsValue) -> Result<(), JsValue> {
         let wish = serde_wasm_bindgen::from_value(wish)?;
         self.inquiry.iter_mut().for_each(|inquiry| inquiry.hear(wish));

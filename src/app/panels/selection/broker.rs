@@ -23,7 +23,7 @@ const NO_DISK: &str = "M3 4c0-2.5 10-2.5 10 0v8c0 2.5-10 2.5-10 0zM3 4c0 2.5 10 
 
 const AGAIN: &str = "M13 8a5 5 0 1 1-1.500-3.500M13 2v3h-3";
 
-/// What a slow disk adds to every write, unless another value is given.
+/// The default latency that a slow disk adds to every write.
 pub(crate) const SLOW_DISK: Micros = 50 * MILLISECOND;
 
 #[derive(Debug, PartialEq)]
@@ -31,17 +31,17 @@ pub(crate) struct BrokerPanel {
     view: BrokerView,
     /// Its broker epoch, once it is registered.
     epoch: Option<i64>,
-    /// What is left of its session, in words.
+    /// The time until the broker's session expires, formatted for display.
     session: Option<String>,
-    /// How far it has applied the metadata log.
+    /// The offset of the last metadata record that the broker has applied.
     metadata_offset: Option<i64>,
     follows: Vec<TopicPartition>,
     /// The log directories that are online.
     directories: Vec<Rc<str>>,
-    /// Its links, with the name of the other end.
+    /// The broker's links, each with the name of the node at the other end.
     links: Vec<(Rc<str>, Link)>,
     rolling_restart: Routine,
-    /// An outage of its rack.
+    /// The routine for an outage of the broker's rack. `None` if the broker is down or has no rack.
     rack_outage: Option<Routine>,
 }
 
@@ -120,7 +120,7 @@ pub(super) fn panel(ui: &Ui, panel: &BrokerPanel) -> Html {
     }
 }
 
-/// Something that also happens to other brokers.
+/// Builds the button for an operation that affects several brokers.
 fn several(icon: &'static str, name: Word, why: Word, routine: &Routine) -> Fault {
     Fault { icon, name, why, key: "", line: routine.to_string(), act: Act::Routine(routine.clone()), is_on: false, value: None }
 }

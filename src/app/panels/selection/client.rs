@@ -1,4 +1,4 @@
-//! The panels of producers and consumers: what they send and read, and what can happen to them.
+//! The panels of producers and consumers: their traffic, and the faults that the user can inject.
 
 use super::faults::{BARS, CROSS, DOWN, Fault, PLAY};
 use super::pieces::{number, select};
@@ -65,7 +65,7 @@ pub(super) fn consumer(ui: &Ui, consumer: &ConsumerView, group: Option<&Rc<str>>
     }
 }
 
-/// What a transactional producer can do next.
+/// Renders the transaction commands that are valid in the producer's current state.
 fn transaction(ui: &Ui, producer: &ProducerView) -> Html {
     let producer_name = || producer.name.clone();
     let begin = || Fault::new(PLAY, Word::BeginTransaction, Word::BeginTransactionWhy, "", Command::Begin { producer: producer_name() });
@@ -85,7 +85,7 @@ fn transaction(ui: &Ui, producer: &ProducerView) -> Html {
     }
 }
 
-/// A share consumer's answers for all the records that it holds.
+/// Renders the buttons that acknowledge all records held by a share consumer.
 fn answers(ui: &Ui, consumer: &ConsumerView) -> Html {
     let answer = |icon, word, why, answer| {
         Fault::new(icon, word, why, "", Command::Acknowledge { consumer: consumer.name.clone(), records: None, answer }).row(ui)
@@ -103,7 +103,7 @@ fn answers(ui: &Ui, consumer: &ConsumerView) -> Html {
     }
 }
 
-/// `polling` is only known of consumers.
+/// Renders a client's fault buttons. `polling` is `None` for producers.
 fn faults(ui: &Ui, name: &Rc<str>, is_paused: bool, (close_why, kill_why): (Word, Word), polling: Option<bool>) -> Html {
     let client = || name.clone();
     let pause = if is_paused {

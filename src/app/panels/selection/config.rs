@@ -1,4 +1,4 @@
-//! The configuration of what is selected: Kafka's names with their values, and what a change of each brings about.
+//! The configuration of the selected item: Kafka's config names, their values, and the effect of changing each.
 
 use super::configure::is_static;
 use crate::app::act::{Act, ConfigOf};
@@ -17,7 +17,7 @@ const TOPIC: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable"
 const BROKER: &[&str] = &["broker.rack", "message.max.bytes", "log.flush.interval.messages"];
 const BROKERS: &[&str] = &["min.insync.replicas", "unclean.leader.election.enable", "message.max.bytes"];
 
-/// What a change of a configuration brings about.
+/// How a change of config `name` takes effect: immediately, by restarting brokers, or by reopening the client.
 fn effect(of: &ConfigOf, name: &str) -> Effect {
     match of {
         ConfigOf::Broker(id) if is_static(name) => Effect::Restarts(*id),
@@ -31,7 +31,7 @@ fn effect(of: &ConfigOf, name: &str) -> Effect {
 struct ConfigRow {
     name: Rc<str>,
     value: Rc<str>,
-    /// Whether somebody gave it a value.
+    /// Whether the value was set explicitly rather than being the default.
     is_set: bool,
     effect: Effect,
 }
@@ -39,9 +39,9 @@ struct ConfigRow {
 #[derive(Debug, PartialEq)]
 pub(crate) struct ConfigView {
     of: ConfigOf,
-    /// Those worth showing, and all that somebody set.
+    /// The most important configs, plus all that were set explicitly.
     rows: Vec<ConfigRow>,
-    /// The names that can be set.
+    /// All config names that are valid in this scope.
     known: Vec<&'static str>,
 }
 
@@ -74,7 +74,7 @@ pub(super) fn of_topic(world: &World, topic: &Rc<str>) -> ConfigView {
 }
 
 pub(super) fn of_broker(world: &World, id: i32) -> ConfigView {
-    // What is set for all brokers stands with the controller.
+    // The full list of cluster-wide configs is in the controller's panel. Keep only those that have a row here.
     let mut of_all = dynamic(world, &ConfigResource::Broker(None));
     of_all.retain(|(name, _)| BROKER.contains(&&**name));
     let own = dynamic(world, &ConfigResource::Broker(Some(id)));
@@ -98,13 +98,13 @@ pub(super) fn of_consumer(world: &World, node: NodeId) -> Option<ConfigView> {
         Some(consumer) => (&consumer.name, consumer.group.as_ref(), &consumer.configs),
         None => world.share_consumer(node).map(|share| (&share.name, Some(&share.group), &share.configs))?,
     };
-    // The scenario language has an option of its own for it.
+    // The scenario language stores the group as a separate option, not as a config.
     let group = group.map(|group| ("group.id".into(), group.clone()));
     let configs: Pairs = configs.iter().cloned().chain(group).collect();
     Some(ConfigView::new(ConfigOf::Client(name.clone()), Scope::Consumer, CONSUMER, &configs))
 }
 
-/// What the metadata log has set.
+/// The dynamic configs of `resource` from the metadata log.
 fn dynamic(world: &World, resource: &ConfigResource) -> Pairs {
     let configs = world.metadata().and_then(|metadata| metadata.configs.get(resource));
     configs.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())).collect()
@@ -141,7 +141,7 @@ fn change(ui: &Ui, of: &ConfigOf, row: &ConfigRow) -> Html {
     }
 }
 
-/// A form for a configuration that has no row. What a change brings about stands there as soon as it has a name.
+/// A form for setting a config that has no row. It shows the effect of the change as soon as a valid name is entered.
 #[function_component]
 fn Other(ViewProps { ui, view }: &ViewProps<ConfigView>) -> Html {
     let name = use_state(String::new);

@@ -1,16 +1,16 @@
-//! The commands that change a configuration, and restart or reopen whatever needs it.
+//! Builds the commands that change a config, and that restart the brokers or reopen the client if required.
 
-use kafka_playground::world::error::{LineError};
 use crate::app::act::ConfigOf;
 use crate::app::screen::Screen;
 use kafka_playground::kafka::config::{self, Scope, Update};
 use kafka_playground::lab::routine::Routine;
 use kafka_playground::world::apply::Refusal;
 use kafka_playground::world::command::{Command, ConfigResource};
+use kafka_playground::world::error::LineError;
 use kafka_playground::world::{ClientNode, World};
 use std::rc::Rc;
 
-/// Changes a configuration, unless its value can't be one: a client would be closed, and could not be opened again.
+/// Changes a config. An invalid value is rejected up front, because a client would otherwise be closed and then fail to reopen.
 pub(crate) fn configure(screen: &mut Screen, of: &ConfigOf, name: &Rc<str>, value: &Rc<str>) {
     let routine = routine(screen.run.session.borrow().player.lab.world(), of, name, value);
     match routine.config_error() {
@@ -32,16 +32,16 @@ fn routine(world: &World, of: &ConfigOf, name: &Rc<str>, value: &Rc<str>) -> Rou
     [Command::Config { resource, configs }].into()
 }
 
-/// Whether brokers only read a configuration when they start.
+/// Whether brokers read this config only at startup.
 pub(super) fn is_static(name: &str) -> bool {
     config::lookup(Scope::Broker, name).is_some_and(|key| key.update == Update::ReadOnly)
 }
 
-/// Closes a client if it is open, and opens it with one configuration changed; an empty value takes the configuration back.
+/// Returns the commands that close a client, if it is open, and reopen it with one config changed. An empty value resets the config.
 fn reopen(world: &World, client: &Rc<str>, name: &Rc<str>, value: &Rc<str>) -> Vec<Command> {
     let Some(node) = world.client(client) else { return Vec::new() };
     let Some(mut open) = world.clients.get(&node).and_then(ClientNode::command) else { return Vec::new() };
-    // A consumer's group is an option of its own.
+    // A consumer's group is a separate command option, not a config.
     let is_group = &**name == "group.id";
     match &mut open {
         Command::Consumer { group, .. } if is_group && !value.is_empty() => *group = Some(value.clone()),

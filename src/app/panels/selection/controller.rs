@@ -1,4 +1,4 @@
-//! A controller's panel: how much of the metadata log everybody has, whose session runs out, what comes next, and the last decisions.
+//! A controller's panel: each node's position in the metadata log, broker sessions, the next expected fencing, and recent decisions.
 
 use super::faults::process;
 use super::pieces::{number, select};
@@ -16,14 +16,13 @@ use kafka_playground::world::command::NodeName;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// How many decisions there is room for.
 const DECISIONS: usize = 8;
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct ControllerPanel {
     view: ControllerView,
     control: ControlView,
-    /// Which broker will be fenced unless it is heard of.
+    /// A sentence on which broker will be fenced next unless its heartbeat arrives.
     next: Option<Rich>,
     /// The last decisions, newest first.
     decisions: Vec<Rc<FactRow>>,
@@ -83,7 +82,7 @@ pub(super) fn panel(ui: &Ui, panel: &ControllerPanel) -> Html {
     }
 }
 
-/// Who does what with ZooKeeper and without: many articles still say that ZooKeeper elects the leaders.
+/// Renders a table of responsibilities with and without ZooKeeper, because many articles still say that ZooKeeper elects the leaders.
 fn compared(ui: &Ui) -> Html {
     let row = |(what, [zookeeper, controllers]): (&'static str, [&'static str; 2])| {
         html! { <><tr><th colspan="2" scope="rowgroup">{ what }</th></tr><tr><td>{ zookeeper }</td><td>{ controllers }</td></tr></> }
@@ -124,7 +123,7 @@ fn leadership(ui: &Ui, control: &ControlView, is_zookeeper: bool) -> Html {
     }
 }
 
-/// The offsets that the drawings of the metadata log show: one offset has one x in all of them, since everybody reads the same log.
+/// The offset range of the metadata log bars. All bars share one scale, because all nodes read the same log.
 struct Scale {
     first: i64,
     last: i64,
@@ -157,7 +156,7 @@ fn metadata_log(ui: &Ui, control: &ControlView) -> Html {
 }
 
 fn reader(reader: &ReaderView, scale: &Scale, committed: i64) -> Html {
-    // What a broker applied is an offset, what a voter has ends before one.
+    // A broker's offset is its last applied record, whereas a voter's is its exclusive log end offset.
     let end = scale.x(reader.offset + i64::from(reader.broker.is_some())).max(3);
     let class = match (reader.up, reader.leads) {
         (false, _) => "metadata-log-dead",
@@ -181,7 +180,7 @@ fn reader(reader: &ReaderView, scale: &Scale, committed: i64) -> Html {
     }
 }
 
-/// The sign before the id of a voter or broker.
+/// Renders the status symbol in front of a voter's or broker's id.
 fn sign(broker: Option<BrokerState>, is_up: bool, is_leader: bool) -> Html {
     let class = match broker {
         _ if !is_up => "role-sign is-down",

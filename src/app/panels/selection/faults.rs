@@ -1,4 +1,4 @@
-//! What can happen to a node or a link: each fault is a row with its line and its key, and one that is on has the way back.
+//! The fault buttons of nodes and links. Each shows its scenario command and shortcut key, and an active fault can be undone.
 
 use crate::app::act::Act;
 use crate::app::ui::Ui;
@@ -12,12 +12,13 @@ pub(super) const BARS: &str = "M5.5 3.5v9M10.5 3.5v9";
 pub(super) const PLAY: &str = "M5 3v10l8-5z";
 const BOLT: &str = "M9 1.5L3.5 9H8l-1 5.5L12.5 7H8z";
 
+/// A button that injects or removes a fault.
 pub(super) struct Fault {
-    /// The path of its icon.
+    /// The SVG path data of the icon.
     pub(super) icon: &'static str,
     pub(super) name: Word,
     pub(super) why: Word,
-    /// The key that does the same; empty: none.
+    /// The keyboard shortcut, or an empty string if there is none.
     pub(super) key: &'static str,
     pub(super) line: String,
     pub(super) act: Act,
@@ -25,7 +26,7 @@ pub(super) struct Fault {
     pub(super) value: Option<Value>,
 }
 
-/// The value of a fault that is on; the line between `before` and `after` can be given another.
+/// The editable parameter of an active fault. Submitting a new value runs the command line `before` + value + `after`.
 pub(super) struct Value {
     pub(super) before: String,
     pub(super) value: String,
@@ -33,7 +34,7 @@ pub(super) struct Value {
 }
 
 impl Fault {
-    /// One that a command brings about.
+    /// Creates a button that applies `command`.
     pub(super) fn new(icon: &'static str, name: Word, why: Word, key: &'static str, command: Command) -> Fault {
         Fault { icon, name, why, key, line: command.to_string(), act: Act::Do(command), is_on: false, value: None }
     }
@@ -77,7 +78,7 @@ fn value_form(ui: &Ui, Value { before, value, after }: Value, back: Callback<Mou
     }
 }
 
-/// What can happen to every process.
+/// Renders the fault buttons that apply to any server process: start, kill, stop, power loss and pause.
 pub(super) fn process(ui: &Ui, node: &NodeName, is_up: bool, is_paused: bool) -> Html {
     let node = || node.clone();
     if !is_up {

@@ -7,7 +7,7 @@ use kafka_playground::scene::view::{ConsumerView, GroupView};
 use kafka_playground::text::{Word, group_state};
 use yew::prelude::*;
 
-/// More members than this are only shown when the group is opened.
+/// In a larger group, the members are shown only in the group's expanded view.
 const LISTED: usize = 12;
 
 pub(super) fn panel(ui: &Ui, group: &GroupView, notes: Html) -> Html {

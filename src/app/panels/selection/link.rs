@@ -1,4 +1,4 @@
-//! A link's panel: how its two ways are, and its faults; and the links of a broker as a list.
+//! A link's panel, with the state of both directions and the link's faults, and the list of a broker's links.
 
 use super::faults::{Fault, Value};
 use super::link_faults;
@@ -27,12 +27,12 @@ pub(crate) struct Link {
     to: NodeId,
     forward: LinkDirection,
     backward: LinkDirection,
-    /// The time a message needs while nothing is wrong.
+    /// The link's latency when it has no fault.
     usual: Micros,
 }
 
 impl Link {
-    /// The link of two nodes, in the direction in which the scene draws it.
+    /// The link between two nodes, oriented the way the scene draws it.
     pub(super) fn between(world: &World, cluster: &ClusterView, a: NodeId, b: NodeId) -> Link {
         let is_drawn_back = cluster.links.iter().any(|link| (link.from, link.to) == (b, a));
         let (from, to) = if is_drawn_back { (b, a) } else { (a, b) };
@@ -63,13 +63,13 @@ impl Link {
 #[derive(Debug, PartialEq)]
 pub(crate) struct LinkPanel {
     link: Link,
-    /// What it is there for.
+    /// The description of what the link is used for.
     what: Word,
-    /// Its ends in the scenario language.
+    /// The names of the two ends in the scenario language.
     names: (NodeName, NodeName),
-    /// How many messages a cut holds.
+    /// The number of messages held back by a cut.
     held: usize,
-    /// What each fault would do, as lines of the scenario language.
+    /// For each fault, the scenario commands that toggle it.
     lines: Vec<(LinkFault, String)>,
 }
 
@@ -173,7 +173,7 @@ fn faults(panel: &LinkPanel) -> [Fault; 4] {
     ]
 }
 
-/// A broker's links with the other end's name: each can be looked at, cut and healed.
+/// Renders a broker's links by the name of the other end, with buttons to select, cut and heal each.
 pub(super) fn list(ui: &Ui, links: &[(Rc<str>, Link)]) -> Html {
     let row = |(name, link): &(Rc<str>, Link)| {
         let state = state_word(link);

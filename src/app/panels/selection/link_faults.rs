@@ -1,4 +1,4 @@
-//! Faults of a link, as commands.
+//! Builds the commands that toggle faults on a link.
 
 use crate::app::act::LinkFault;
 use crate::app::run_view::RunView;
@@ -6,13 +6,13 @@ use kafka_playground::sim::{MILLISECOND, NodeId};
 use kafka_playground::world::World;
 use kafka_playground::world::command::{Command, Fraction};
 
-/// Puts a fault on a link, or takes it off if it is there.
+/// Injects a fault on a link, or removes it if it is active.
 pub(crate) fn toggle(run: &mut RunView, a: NodeId, b: NodeId, fault: LinkFault) {
     let commands = commands(run.session.borrow().player.lab.world(), a, b, fault);
     commands.iter().for_each(|command| _ = run.give(command));
 }
 
-/// Whether a fault is on a client's links, and the commands that put it on all of them, or take it off.
+/// Returns whether a fault is active on any of a client's links to brokers, and the commands that toggle it on all of them.
 pub(super) fn of_client(world: &World, client: NodeId, fault: LinkFault) -> (bool, Vec<Command>) {
     let brokers = || world.brokers.keys().map(|id| NodeId(*id));
     let is_there = |broker: &NodeId| {
@@ -28,7 +28,7 @@ pub(super) fn of_client(world: &World, client: NodeId, fault: LinkFault) -> (boo
     (is_on, changed.flat_map(|broker| commands(world, client, broker, fault)).collect())
 }
 
-/// The commands that put a fault on a link, or take it off if it is there.
+/// Returns the commands that inject a fault on a link, or remove it if it is active.
 pub(crate) fn commands(world: &World, a: NodeId, b: NodeId, fault: LinkFault) -> Vec<Command> {
     let (there, back) = (world.network.link(a, b), world.network.link(b, a));
     let usual = world.network.usual_link(a, b);

@@ -1,4 +1,4 @@
-//! A message's panel: from where to where it travels, and what it carries; and the list of messages in flight.
+//! A message's panel, with its sender, receiver and contents, and the list of messages in flight.
 
 use super::faults::{BARS, CROSS, DOWN, Fault};
 use super::pieces::number;
@@ -19,11 +19,11 @@ pub(crate) struct MessagePanel {
     to: Rc<str>,
     sent: Rc<str>,
     arrives: Rc<str>,
-    /// Whether it doesn't get through.
+    /// Whether a cut link is holding the message back.
     is_held: bool,
-    /// What it carries, a line each.
+    /// The message's contents, as lines of text.
     carries: Vec<String>,
-    /// What can be made to happen to it.
+    /// The commands that lose, delay or duplicate the message.
     pub(super) in_hand: Option<InHand>,
 }
 
@@ -45,7 +45,7 @@ fn name(request: &Request, response: Option<&Response>) -> String {
     format!("{}{}", request.api().name(), if response.is_some() { " response" } else { "" })
 }
 
-/// What a request carries, a line for each partition, by Kafka's names of the fields.
+/// Formats a request's contents, one line per partition, using Kafka's field names.
 fn request_lines(request: &Request) -> Vec<String> {
     match request {
         Request::Produce { acks, batches, .. } => batches
@@ -55,7 +55,7 @@ fn request_lines(request: &Request) -> Vec<String> {
                 format!("{partition} acks={acks} records={records} producerEpoch={epoch} baseSequence={sequence}")
             })
             .collect(),
-        // Later requests of a session name only what has changed.
+        // Incremental requests of a fetch session list only the partitions that changed.
         Request::Fetch(fetch) => std::iter::once(format!("sessionEpoch={}", fetch.session_epoch))
             .chain(
                 fetch
@@ -81,7 +81,7 @@ fn request_lines(request: &Request) -> Vec<String> {
     }
 }
 
-/// The same of a response.
+/// Formats a response's contents, one line per partition or topic.
 fn response_lines(response: &Response) -> Vec<String> {
     match response {
         Response::Produce(partitions) => {
@@ -146,14 +146,13 @@ fn faults(ui: &Ui, in_hand: &InHand) -> Html {
 #[derive(Debug, PartialEq)]
 pub(crate) struct InFlight {
     id: u64,
-    /// What it is, and between whom.
+    /// The message's name, sender and receiver.
     words: String,
 }
 
-/// How many messages the list has room for.
 const IN_FLIGHT: usize = 12;
 
-/// The messages in flight that concern what is selected.
+/// The messages in flight that involve the selected item.
 pub(super) fn in_flight(world: &World, selected: Option<&Selected>) -> Vec<InFlight> {
     let concerned = world.messages().filter(|(flight, request, _)| concerns(selected, flight.from, flight.to, request));
     let rows = concerned.take(IN_FLIGHT).map(|(flight, request, response)| InFlight {
@@ -163,7 +162,7 @@ pub(super) fn in_flight(world: &World, selected: Option<&Selected>) -> Vec<InFli
     rows.collect()
 }
 
-/// Where no node and no partition is selected, the messages that carry records.
+/// Whether a message involves the selected item. If no node, link or partition is selected, `Produce` messages match.
 fn concerns(selected: Option<&Selected>, from: NodeId, to: NodeId, request: &Request) -> bool {
     let touches = |node: NodeId| from == node || to == node;
     match selected {

@@ -1,4 +1,4 @@
-//! What is selected, with everything its panel shows and offers: one file for each kind of thing.
+//! The panel for the selected item, with one submodule for each kind of item.
 
 pub(crate) mod broker;
 mod client;
@@ -30,9 +30,9 @@ use yew::{Html, html};
 #[derive(Default)]
 pub(crate) struct SelectionState {
     view: Rc<SelectionView>,
-    /// What the whole run did to its clients.
+    /// How the whole run affected its clients.
     account: Summary,
-    /// What every form on the page knows.
+    /// The cluster data shared by all forms on the page.
     pub(crate) forms: Rc<FormsView>,
 }
 
@@ -51,7 +51,7 @@ impl SelectionState {
         }
     }
 
-    /// The rail's page.
+    /// Renders the panel.
     pub(crate) fn view(&self, Screen { ui, run, .. }: &Screen) -> Html {
         let (ui, side) = (run.racks.asked_ui(ui), run.racks.asked().cloned());
         html! { <Selection {ui} {side} view={&self.view} why={&run.why.lines} forms={&self.forms} /> }

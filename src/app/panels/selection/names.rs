@@ -1,4 +1,4 @@
-//! The names of what can be selected, for what outlives a world: a question's scenario, and the browser's storage.
+//! Names for selectable items, for use in data that outlives a world: a question's scenario and browser storage.
 
 use crate::app::act::Selected;
 use kafka_playground::kafka::record::TopicPartition;
@@ -7,7 +7,7 @@ use kafka_playground::sim::NodeId;
 use kafka_playground::world::World;
 use kafka_playground::world::fate::OffsetAndEpoch;
 
-/// What [`find`] finds by it; none for what is gone in a moment.
+/// The name that [`find`] resolves to this item. `None` for links, messages and explanations, which have no stable name.
 pub(crate) fn name(selected: &Selected, world: &World) -> Option<String> {
     Some(match selected {
         Selected::Broker(id) | Selected::Controller(id) => world.name(NodeId(*id)).to_string(),
@@ -37,7 +37,7 @@ pub(crate) fn selected(thing: &Thing, world: &World) -> Selected {
     }
 }
 
-/// The record that was lost at an offset, else the one that lies there.
+/// The record that was lost at `offset` if there is one, otherwise the record that is stored there.
 fn record_at(world: &World, partition: &TopicPartition, offset: i64) -> OffsetAndEpoch {
     let lost = world.ledger.lost().find(|(of, position)| *of == partition && position.offset == offset);
     let in_a_log = || world.brokers.values().find_map(|broker| broker.log(partition)?.epochs.epoch_for_offset(offset));

@@ -1,4 +1,4 @@
-//! The panel of a program outside of the simulation: what it writes and reads, as far as its requests tell, and faults for it alone.
+//! The panel of an external application: its writes and reads as inferred from its requests, and faults that affect only this client.
 
 use super::faults::Fault;
 use super::link::{CUT, DASHES, DOTS, LINE};
@@ -17,7 +17,7 @@ use kafka_playground::text::{Word, outside};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The time over which its records are counted.
+/// The window over which the record rate is averaged.
 const COUNTED: Micros = 5 * SECOND;
 
 #[derive(Debug, PartialEq)]
@@ -27,17 +27,17 @@ pub(crate) struct OutsidePanel {
     library: Option<String>,
     is_up: bool,
     group: Option<Rc<str>>,
-    /// The `acks` of its latest write, and how many of its records are acknowledged in a second.
+    /// The `acks` of the client's latest write, and its acknowledged records per second.
     sends: Option<(i16, i64)>,
     ack: AckView,
     writes: Vec<WriteView>,
     reads: Vec<PositionView>,
-    /// Each with whether it is on, and with what puts it on or off.
+    /// Each fault, whether it is active, and the commands that toggle it.
     faults: Vec<(LinkFault, bool, Routine)>,
 }
 
 impl OutsidePanel {
-    /// Whether it has waited for acks and got none at all.
+    /// Whether the client is waiting for acks and has received none.
     pub(super) fn waits(&self) -> bool {
         matches!(self.ack, AckView::Missing(_))
     }
@@ -71,7 +71,7 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, node: NodeId) -> Option<Out
     })
 }
 
-/// `why` tells why no ack comes, or what happened last.
+/// Renders the panel. `why` explains why no ack arrives, or what happened last.
 pub(super) fn panel(ui: &Ui, panel: &OutsidePanel, why: Html) -> Html {
     let group = |name: &Rc<str>| select(ui, Selected::Group(name.clone()), "mono", html! { &**name });
     html! {

@@ -1,4 +1,4 @@
-//! A partition's panel: who may lead it, every replica's log, and what a missing leader waits for.
+//! A partition's panel: its leader candidates, every replica's log, and what it is waiting for if it has no leader.
 
 use super::pieces::{action, broker, number};
 use crate::app::act::{Act, Selected};
@@ -17,11 +17,11 @@ use yew::prelude::*;
 #[derive(Debug, PartialEq)]
 pub(crate) struct PartitionPanel {
     view: PartitionView,
-    /// `min.insync.replicas` as it applies.
+    /// The effective `min.insync.replicas`.
     min_insync_replicas: i32,
-    /// Without a leader: whom it waits for.
+    /// If the partition has no leader, a sentence on which broker it is waiting for.
     waits: Option<Rich>,
-    /// How many acknowledged records are safe.
+    /// A sentence on how many acknowledged records are safe.
     safe: Rich,
     has_lost: bool,
 }
@@ -69,7 +69,7 @@ pub(super) fn panel(ui: &Ui, panel: &PartitionPanel) -> Html {
     }
 }
 
-/// The lists of brokers that the controller has registered.
+/// Renders the replica lists (ISR, ELR and others) from the controller's partition registration.
 fn registration(ui: &Ui, panel: &PartitionPanel) -> Html {
     let view = &panel.view;
     let preferred = view.replicas.first().copied().unwrap_or(-1);
@@ -106,7 +106,7 @@ fn registration(ui: &Ui, panel: &PartitionPanel) -> Html {
     }
 }
 
-/// Whom a partition without a leader waits for, what happens then, and what can be done now.
+/// Renders the note for a leaderless partition: which broker it is waiting for, and a button for an unclean election.
 fn without_leader(ui: &Ui, partition: &TopicPartition, waits: &Rich) -> Html {
     let elect = Command::Elect { election: ElectionType::Unclean, partition: partition.clone() };
     html! {
@@ -181,7 +181,7 @@ fn replica(ui: &Ui, log: &ReplicaView) -> Html {
     }
 }
 
-/// The end of a replica's log: each record can be selected, and the next slot stands empty.
+/// Renders the end of a replica's log: the last records, which can be selected, and an empty slot for the next one.
 fn last_records(ui: &Ui, log: &ReplicaView) -> Html {
     let is_leader = log.role == Role::Leader;
     let class = match (log.is_frozen(), is_leader) {
@@ -190,7 +190,7 @@ fn last_records(ui: &Ui, log: &ReplicaView) -> Html {
         _ => "log-follower",
     };
     let (y, height, rx) = if is_leader { ("4", "22", "1.5") } else { ("6", "18", "5") };
-    // The left edge of an offset's slot, if it is among the first so many.
+    // The left edge of an offset's slot, if it is among the first `room` slots.
     let slot = |offset: i64, room: i64| (0..room).contains(&(offset - log.base)).then(|| 1 + 23 * (offset - log.base));
     let record = |cell: &CellView| {
         let x = slot(cell.offset, 7)?;

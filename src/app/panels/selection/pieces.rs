@@ -1,4 +1,4 @@
-//! What the panels of different things have in common: numbers, names that select what they name, and actions.
+//! Elements shared by the selection panels: labelled numbers, clickable names, and command buttons.
 
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, pair};
@@ -7,12 +7,12 @@ use kafka_playground::text::Word;
 use kafka_playground::world::command::Command;
 use yew::prelude::*;
 
-/// A label over a number, or over what stands in its place.
+/// Renders a label above a number or other short value.
 pub(super) fn number(label: &'static str, number: impl ToString) -> Html {
     pair(label, html! { <span class="num">{ number.to_string() }</span> })
 }
 
-/// A name that selects what it names.
+/// Renders a name as a button that selects the named item.
 pub(super) fn select(ui: &Ui, selected: Selected, class: &'static str, name: Html) -> Html {
     html! { <button type="button" class={classes!("link-button", class)} onclick={ui.act(Act::Select(Some(selected)))}>{ name }</button> }
 }
@@ -31,7 +31,7 @@ pub(super) fn partitions<'a>(ui: &Ui, list: impl IntoIterator<Item = &'a TopicPa
     }
 }
 
-/// A command that can be given: what it does, and its line.
+/// Renders a button that applies `command`, with its description and its scenario line.
 pub(super) fn action(ui: &Ui, name: Word, why: Word, command: Command) -> Html {
     let line = command.to_string();
     html! {

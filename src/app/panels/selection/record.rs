@@ -1,4 +1,4 @@
-//! A record's panel: whether it is safe, which brokers have it, and its life from the producer to the consumer.
+//! A record's panel: whether it is safe, which brokers store it, and its lifecycle from producer to consumer.
 
 use crate::app::act::Act;
 use crate::app::ui::{Ui, clock_at, rich};
@@ -21,29 +21,29 @@ pub(crate) struct RecordPanel {
     fate: Fate,
     /// How many replicas the partition has.
     replicas: usize,
-    /// The brokers whose logs have it.
+    /// The brokers whose logs contain the record.
     on: Vec<i32>,
-    /// Which of them leads.
+    /// The partition's leader, if it stores the record.
     leader: Option<i32>,
     key: Option<Rc<str>>,
-    /// Known only as long as a log has it.
+    /// Known only while some log contains the record.
     value: Option<Rc<str>>,
-    /// Why nobody can see what it holds.
+    /// Why the record's contents can't be shown.
     closed: Option<Closed>,
     life: Life,
-    /// Its producer's `acks`.
+    /// The `acks` setting of the record's producer.
     acks: Option<i16>,
 }
 
-/// When a record took each step of its life.
+/// The times at which a record reached each stage of its lifecycle.
 #[derive(Debug, Default, PartialEq)]
 struct Life {
-    /// Which record a producer sent.
+    /// The id that the record got when its producer sent it.
     id: Option<RecordId>,
     key: Option<Rc<str>>,
     sent: Option<Micros>,
     appended: Option<Micros>,
-    /// The leader that appended it and those who copied it.
+    /// The leader that appended the record and the followers that replicated it.
     copies: BTreeSet<NodeId>,
     committed: Option<Micros>,
     read: Option<Micros>,
@@ -79,7 +79,8 @@ pub(super) fn read(lab: &Lab, cluster: &ClusterView, partition: &TopicPartition,
 }
 
 impl Life {
-    /// What the facts tell of the record at a position; its id is theirs to tell once no log has it.
+    /// Reconstructs the lifecycle of the record at a position from the facts. If `id` is `None` because no log contains the record, the id
+    /// is taken from the facts too.
     fn of(lab: &Lab, partition: &TopicPartition, OffsetAndEpoch { epoch, offset }: OffsetAndEpoch, id: Option<RecordId>) -> Life {
         let facts = || lab.facts().since(0).map(|(_, entry)| entry);
         let is_of_it = |fact: &Fact| fact.is_about_record(partition, offset);
@@ -98,7 +99,7 @@ impl Life {
                     life.sent = at;
                     life.key.clone_from(key);
                 }
-                // Before that it may have waited for metadata.
+                // Prefer this send time, because the record may have waited for metadata before `RecordSent`.
                 Fact::RecordAcknowledged { record, sent_at, .. } if Some(*record) == id => {
                     (life.sent, life.acknowledged) = (Some(*sent_at), at);
                 }
@@ -107,7 +108,7 @@ impl Life {
                 Fact::Appended { leader_epoch, .. } if *leader_epoch == epoch => {
                     life = Life { appended: at, copies: BTreeSet::from([entry.node]), committed: None, read: None, ..life };
                 }
-                // Another record has its place: what follows is told of that one.
+                // Another record now has this offset, so later facts refer to that record.
                 Fact::Appended { leader_epoch, .. } if *leader_epoch > epoch => break,
                 Fact::Replicated { .. } => _ = life.copies.insert(entry.node),
                 Fact::HighWatermarkAdvanced { .. } => life.committed = life.committed.or(at),
@@ -150,12 +151,12 @@ pub(super) fn panel(ui: &Ui, panel: &RecordPanel) -> Html {
     }
 }
 
-/// Its steps, with a pin where the producer got its ack, and a pale one where acks=all would have put it.
+/// Renders the lifecycle stages. A pin marks where the producer got its ack, and a dimmed pin where `acks=all` would have put it.
 fn life(ui: &Ui, panel: &RecordPanel) -> Html {
     let life = &panel.life;
     let acked_with = panel.acks.filter(|_| life.acknowledged.is_some());
     let pin = |word| match (word, acked_with) {
-        // Nobody asked for an answer.
+        // With `acks=0` there is no response.
         (Word::Sent, Some(0)) => html! { <span class="lifeline-pin dim">{ "acks=0" }</span> },
         (Word::Appended, Some(1)) | (Word::CommittedStep, Some(-1)) => {
             html! { <span class="lifeline-pin">{ ui.say(Word::Acked) }</span> }
@@ -171,7 +172,7 @@ fn life(ui: &Ui, panel: &RecordPanel) -> Html {
             </li>
         }
     };
-    // The facts know when, and the ledger whether: old facts are forgotten.
+    // The time comes from the facts, but old facts are discarded, so the ledger decides whether the stage was reached.
     let time = |word, at: Option<Micros>, is_so: bool| step(word, is_so || at.is_some(), &at.map(clock_at).unwrap_or_default());
     html! {
         <ol class="lifeline" aria-label={ui.say(Word::Life)}>

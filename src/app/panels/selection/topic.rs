@@ -1,4 +1,4 @@
-//! A topic's panel: its shape, its partitions, and how to delete it.
+//! A topic's panel: its partition count and replication settings, its partitions, and a delete button.
 
 use super::pieces::{action, number, partitions};
 use crate::app::ui::{Ui, pair};

@@ -1,4 +1,4 @@
-//! The panel of what is selected: which kind of thing it is decides what is read and how it is shown.
+//! The selection panel, which dispatches on the kind of the selected item to read and render its data.
 
 use super::broker::{self, BrokerPanel};
 use super::config::{self, ConfigView, Configs};
@@ -30,7 +30,7 @@ use std::rc::Rc;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// What a panel shows of its own kind of thing.
+/// The panel data that is specific to the kind of the selected item.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) enum Panel {
     Broker(BrokerPanel),
@@ -39,39 +39,38 @@ pub(crate) enum Panel {
     Topic(TopicView),
     Record(RecordPanel),
     Producer(Rc<ProducerView>),
-    /// A consumer with its group, and those that it could go to.
+    /// A consumer, its group, and the other groups that it could move to.
     Consumer(ConsumerView, Option<Rc<str>>, Vec<Rc<str>>),
     Outside(OutsidePanel),
     Group(Rc<GroupView>),
     Link(LinkPanel),
     Message(MessagePanel),
-    /// Nothing but its chain.
+    /// Only a chain of causes is shown.
     Why,
-    /// Nothing is selected, or it has ceased to be.
+    /// Nothing is selected, or the selected item doesn't exist at this instant.
     #[default]
     Nothing,
 }
 
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct SelectionView {
-    /// What is selected.
     thing: Option<Selected>,
     panel: Panel,
-    /// The same, if it can be opened and isn't.
+    /// The selected item, if it has an inside view that isn't open yet.
     opens: Option<Selected>,
     configs: Option<Rc<ConfigView>>,
-    /// What it waits for.
+    /// Sentences on what the selected item is waiting for.
     waits: Vec<Rich>,
-    /// Work that a group did twice, and the fact that says so.
+    /// A sentence on records that a group processed twice, and the number of the fact that shows it.
     again: Option<(Rich, u64)>,
-    /// Messages in flight that concern it, so that each can be reached without a pointer.
+    /// The messages in flight that involve the selected item, listed so that they can be reached by keyboard.
     in_flight: Vec<InFlight>,
-    /// It is a lost record, and the run can be repeated with other settings.
+    /// Whether the selected item is a lost record and the run can be repeated with other settings.
     offers_comparison: bool,
 }
 
 impl SelectionView {
-    /// Without what would open or strike the other run: only that one takes commands.
+    /// Adapts the view for a twin by removing the actions, which would apply to the main run: only that run accepts commands.
     pub(super) fn of_twin(mut self) -> SelectionView {
         (self.opens, self.offers_comparison) = (None, false);
         if let Panel::Message(message) = &mut self.panel {
@@ -108,7 +107,7 @@ pub(crate) fn read(
         Some(Selected::Why(Question::Partition(partition) | Question::Refusal(partition))) => waiting::partition(world, cluster, partition),
         _ => Vec::new(),
     };
-    // A partition's own panel says that it has no leader, with what can be done.
+    // A partition's panel already has a note about the missing leader, with an action.
     let is_told = |one: &&Waiting| matches!(panel, Panel::Partition(_)) && matches!(one, Waiting::Leader { .. });
     let waits = waits.iter().filter(|one| !is_told(one)).map(|one| text::waiting(lang, one)).collect();
     let reader = match &panel {
@@ -163,10 +162,10 @@ fn read_panel(lang: Lang, lab: &Lab, cluster: &ClusterView, selected: &Selected)
 #[derive(PartialEq, Properties)]
 pub(crate) struct SelectionProps {
     pub(crate) ui: Ui,
-    /// Which of two runs answers, if another stands beside it.
+    /// If two runs are shown side by side, the run that the panel describes.
     pub(crate) side: Option<Rc<SideView>>,
     pub(crate) view: Rc<SelectionView>,
-    /// What led to it.
+    /// The chain of causes for the selected item.
     pub(crate) why: Rc<Vec<Line>>,
     pub(crate) forms: Rc<FormsView>,
 }
@@ -175,11 +174,11 @@ pub(crate) struct SelectionProps {
 pub(crate) fn Selection(props: &SelectionProps) -> Html {
     let SelectionProps { ui, side, view: newest, why: newest_why, forms } = props;
     let place = use_node_ref();
-    // Nothing above a form changes its height while somebody points at the form, or at a message to select it.
+    // Freeze the content while the pointer is over a form or the message list, so that the target doesn't move.
     let is_used = |panel: &Element| has(panel, "form:hover, .flights:hover");
     let now = (newest.clone(), newest_why.clone(), forms.clone());
     let (view, why, forms) = &use_still(&place, &now, is_used, |(shown, ..)| shown.thing != newest.thing);
-    // What it waits for is read before what can be done to a client.
+    // For clients, the notes go above the fault buttons.
     let is_client = matches!(view.panel, Panel::Producer(_) | Panel::Consumer(..) | Panel::Outside(_) | Panel::Group(_));
     let notes = notes(ui, view);
     let panel = match &view.panel {
@@ -189,7 +188,7 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
         Panel::Topic(topic) => topic::panel(ui, topic),
         Panel::Record(panel) => record::panel(ui, panel),
         Panel::Producer(producer) => {
-            // They take no more room when there are more of them.
+            // Use the latest outcomes even while frozen: more outcomes don't make the list taller.
             let now = if let Panel::Producer(now) = &newest.panel { now } else { producer };
             client::producer(ui, producer, &now.outcomes, forms, notes.clone())
         }
@@ -206,7 +205,7 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
         Panel::Nothing if matches!(view.thing, Some(Selected::Message(_))) => html! {
             <>{ ui.heading("", ui.say(Word::Message), false) }<p class="dim">{ ui.say(Word::MessageGone) }</p></>
         },
-        // It isn't there at this instant, but its chain is still told.
+        // The item doesn't exist at this instant, but its chain of causes is still shown.
         Panel::Nothing if !why.is_empty() => ui.heading("", ui.say(Word::Why), false),
         Panel::Nothing => html! { <p class="dim">{ ui.say(Word::NothingSelected) }</p> },
     };
@@ -241,7 +240,7 @@ pub(crate) fn Selection(props: &SelectionProps) -> Html {
     }
 }
 
-/// What it waits for, and what was done twice.
+/// Renders notes on records that were processed twice and on what the selected item is waiting for.
 fn notes(ui: &Ui, view: &SelectionView) -> Html {
     html! {
         <>

@@ -1,4 +1,4 @@
-//! How a finished run kept its promises. What was broken leads to its worst moment.
+//! The report on whether a finished run kept its promises. Each broken promise links to its worst moment.
 
 use crate::app::act::{Act, Run, Share, Time};
 use crate::app::ui::{Ui, clock_at, icon, rich};
@@ -14,13 +14,13 @@ use yew::prelude::*;
 #[derive(Clone, PartialEq)]
 pub(super) struct ReportView {
     pub(super) title: AttrValue,
-    /// The run's name and length. Of a test, the name says how it ended.
+    /// The run's name and duration. For a test run, the name says how the test ended.
     about: AttrValue,
-    /// Numbers with their names, and whether each is trouble.
+    /// The key figures: value, label, and whether the value indicates a problem.
     figures: [(AttrValue, Word, bool); 4],
-    /// Broken ones first.
+    /// Broken promises come first.
     promises: Vec<Promised>,
-    /// Lines of the scenario that were to do something, and never did.
+    /// Scenario lines whose trigger never fired.
     in_vain: Vec<String>,
     errors: Vec<Rich>,
 }

@@ -1,4 +1,5 @@
-//! "What if": what the failure of a broker, a rack or a pair would do to each client; forks of the run measure it, a little in every frame.
+//! The "What if" panel's state: measures how the failure of a broker, a rack or a pair of brokers would affect each client, by simulating
+//! forks of the run over many frames.
 
 pub(crate) mod view;
 
@@ -18,11 +19,11 @@ use std::rc::Rc;
 use view::WhatIfView;
 use yew::{Html, html};
 
-/// How many steps forks do between two looks at the clock.
+/// How many steps the forks simulate between two checks of the frame's time budget.
 const STEPS: usize = 500;
-/// How fast time runs after a failure.
+/// The playback speed after the user applies a failure.
 const OUTAGE_SPEED: Rate = 10 * REAL_TIME;
-/// How many records a second the table assumes if no producer sends a stream: without traffic, no wait can be measured.
+/// The rate that is assumed if no producer sends continuously. Without traffic, no wait can be measured.
 const ASSUMED_RATE: u32 = 5;
 
 #[derive(Default)]
@@ -31,16 +32,16 @@ pub(crate) struct WhatIfState {
     table: Option<Table>,
     /// The commands that start the traffic that the table assumes.
     assumed: Vec<Command>,
-    /// The rows of the table before, shown until they are counted again.
+    /// The rows of the previous table, shown until they are recomputed.
     counted: Vec<Row>,
     standing: ReplicaHealth,
-    /// The row that is open; the scene shows it.
+    /// The expanded row, which the scene also illustrates.
     selected: Option<usize>,
     has_pairs: bool,
     view: Rc<WhatIfView>,
 }
 
-/// What the numbers depend on: each broker's state, each partition's leader and ISR.
+/// The state that the results depend on: each broker's state, and each partition's leader and ISR.
 type ReplicaHealth = (Vec<BrokerState>, Vec<(Option<i32>, Vec<i32>)>);
 
 impl WhatIfState {
@@ -57,7 +58,8 @@ impl WhatIfState {
         }
     }
 
-    /// A row happens for real, at the instant that the table is about. What it does to the clients can be watched.
+    /// Applies a row's failure to the actual run at the table's instant, and opens the summary so that the user can watch the effect on
+    /// clients.
     pub(crate) fn make_happen(&self, row: usize, screen: &mut Screen) {
         let Some(table) = &self.table else { return };
         screen.notice = None;
@@ -70,26 +72,26 @@ impl WhatIfState {
             _ = run.give(command);
         }
         run.session.borrow_mut().player.lab.was_one_act(first);
-        // Minutes of an outage are watched by what the clients go through, not record by record.
+        // An outage lasts minutes, so play it at a fixed speed instead of record by record.
         run.time(Time::Fixed(OUTAGE_SPEED));
         run.moved();
     }
 
-    /// The table speaks of another instant now: its numbers stay until they are counted again.
+    /// Discards the outdated table. Its rows stay visible until they are recomputed.
     fn moved(&mut self) {
         if let Some(table) = self.table.take() {
             self.counted = table.rows;
         }
     }
 
-    /// Counts on for a frame; true if there was something left to count.
+    /// Simulates forks for one frame's time budget. Returns true if there was work left.
     pub(crate) fn count(&mut self, screen: &Screen) -> bool {
         if screen.open.page != RailPage::WhatIf {
             return false;
         }
         let player = &screen.run.session.borrow().player;
         let world = player.lab.world();
-        // While time runs, the table of one instant is finished first.
+        // During playback, keep the table for one fixed instant. Restart only when paused.
         if self.table.as_ref().is_some_and(|table| !player.playing && table.at() != world.now) {
             self.moved();
         }
@@ -120,7 +122,7 @@ impl WhatIfState {
         }
     }
 
-    /// Renews the table; gives what the scene supposes of the open row, and the sentence about it.
+    /// Rebuilds the table's view. Returns the scene overlay for the expanded row, and its caption.
     fn read(&mut self, lang: Lang, player: &Player, cluster: &ClusterView) -> Option<(Supposed, Option<(Rich, Rich)>)> {
         let standing: ReplicaHealth =
             (cluster.brokers.iter().map(|b| b.state).collect(), cluster.partitions().map(|p| (p.leader, p.isr.clone())).collect());
@@ -161,7 +163,7 @@ impl WhatIfState {
         Some((Supposed { brokers: row.brokers.clone(), impacts }, text::what_if(lang, self.failure, row)))
     }
 
-    /// The rail's page.
+    /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         html! { <view::WhatIf {ui} view={&self.view} /> }
     }

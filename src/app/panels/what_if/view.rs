@@ -1,4 +1,5 @@
-//! The panel "What if": who could fail, how and for how long, and what that would do to each client. A row can be made to happen.
+//! Renders the "What if" panel: the failure's kind and duration, and a table of its effect on clients for each broker, rack or pair. The
+//! user can apply a row to the run.
 
 use crate::app::act::{self, Act};
 use crate::app::panels::summary::clients;
@@ -10,31 +11,31 @@ use kafka_playground::world::account::{Tally, Wait};
 use std::ops::Range;
 use yew::prelude::*;
 
-/// How long failures can last.
+/// The choices for a failure's duration. `None` means permanent.
 const LASTS: [Option<Micros>; 3] = [Some(10 * SECOND), Some(120 * SECOND), None];
 
-/// What is known, as far as it is known.
+/// The panel's data, including the results computed so far.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct WhatIfView {
-    /// The instant it is about.
+    /// The instant at which the failures are simulated.
     pub(crate) at: AttrValue,
     pub(crate) failure: Failure,
     /// Single brokers, then whole racks, then pairs of brokers.
     pub(crate) rows: Vec<Row>,
-    /// The racks of each row's brokers; a rack's brokers.
+    /// A note for each row: the racks of its brokers or, for a rack, its brokers.
     pub(crate) notes: Vec<AttrValue>,
-    /// The row that is open.
+    /// The expanded row.
     pub(crate) selected: Option<usize>,
-    /// Whether pairs are shown, and counted.
+    /// Whether pairs of brokers are shown and simulated.
     pub(crate) has_pairs: bool,
-    /// The sentence about the traffic that is assumed, if the run has none.
+    /// A sentence about the assumed traffic, if the run has no traffic of its own.
     pub(crate) assumed: Option<Rich>,
-    /// Whether stock clients have connected: they don't go on in forks.
+    /// Whether stock clients have connected. Forks can't simulate them.
     pub(crate) has_outside: bool,
-    /// Nobody writes, and nothing was written.
+    /// Whether there is nothing to lose: no client writes, and no records exist.
     pub(crate) is_empty: bool,
     pub(crate) is_counting: bool,
-    /// Time has gone on since.
+    /// Whether the playhead has moved since the table was computed.
     pub(crate) is_old: bool,
 }
 
@@ -160,7 +161,7 @@ fn row(ui: &Ui, view: &WhatIfView, at: usize, row: &Row) -> Html {
     }
 }
 
-/// The longest wait of any client; a dot while the row isn't counted.
+/// Renders the longest wait of any client, or a dot while the row has no result yet.
 fn waits(ui: &Ui, outcome: Option<&Outcome>, of: fn(&Tally) -> Option<&Wait>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let longest = outcome.report.independent().filter_map(|client| of(&client.tally)).map(Wait::lasts).max().unwrap_or(0);
@@ -168,7 +169,7 @@ fn waits(ui: &Ui, outcome: Option<&Outcome>, of: fn(&Tally) -> Option<&Wait>) ->
     html! { <td class="num"><span {class}>{ if longest == 0 { "–".to_owned() } else { span(ui.lang, longest) } }</span></td> }
 }
 
-/// Acknowledged records that are gone; a mark if the row tells of other harm to records.
+/// Renders the number of lost acknowledged records, with a `+` if records were also given up, duplicated or reordered.
 fn lost(ui: &Ui, outcome: Option<&Outcome>) -> Html {
     let Some(outcome) = outcome else { return html! { <td class="num dim">{ "·" }</td> } };
     let harmed = |tally: &Tally| tally.given_up + tally.stored_twice + tally.read_twice + tally.out_of_order > 0;

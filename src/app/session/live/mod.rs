@@ -1,4 +1,4 @@
-//! The cluster that the server of this page runs: its run comes in here, and commands go to it.
+//! The connection to the live cluster on this page's server: receives its run and sends it commands.
 
 pub(crate) mod view;
 
@@ -17,30 +17,30 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::{Event, EventSource, MessageEvent};
 use yew::Callback;
 
-/// What the server tells.
+/// A server-sent event, or the loss of the connection.
 pub(crate) enum News {
-    /// Its whole run so far, as a scenario.
+    /// The server's whole run so far, as a scenario.
     Begin(String),
-    /// The lines since.
+    /// The scenario lines added since the previous event.
     More(String),
-    /// The hash of its cluster's state.
+    /// The hash of the cluster's state.
     State(String),
-    /// It has forgotten what was before this instant.
+    /// The server has discarded its history before this instant.
     Forgotten(String),
-    /// It can't be heard any more. The browser tries again by itself.
+    /// The connection was lost. The browser reconnects automatically.
     Lost,
 }
 
-/// What it told, and who hears of that.
+/// The data received from the server, and the callback to notify of new events.
 #[derive(Default)]
 struct Inbox {
-    /// Where applications find each broker.
+    /// The address at which applications reach each broker.
     brokers: RefCell<BTreeMap<i32, SocketAddr>>,
     news: RefCell<VecDeque<News>>,
     on_news: RefCell<Callback<()>>,
 }
 
-/// The connection to the server of this page.
+/// The event stream from the server that serves this page.
 pub(crate) struct Connection {
     inbox: Rc<Inbox>,
     _listeners: Vec<Listener>,
@@ -53,7 +53,7 @@ impl PartialEq for Connection {
 }
 
 impl Connection {
-    /// Connects if a server with a cluster has sent this page, and waits until it tells something.
+    /// Connects and waits for the first event. Returns `None` if the page wasn't served with a live cluster.
     pub(crate) async fn open() -> Option<Rc<Connection>> {
         let document = web_sys::window()?.document()?;
         let run = document.query_selector("meta[name=cluster]").ok()??.get_attribute("content")?;
@@ -69,7 +69,7 @@ impl Connection {
             })
         };
         let told = inbox.clone();
-        // This comes before the run.
+        // The server sends the broker addresses before the run.
         let brokers = Listener::new(&source, "brokers", move |event: Event| _ = told.brokers.replace(addresses(&data(event))));
         let news = [on("begin", News::Begin), on("more", News::More), on("state", News::State), on("forgotten", News::Forgotten)];
         let listeners = news.into_iter().chain([brokers, on("error", |_| News::Lost)]).collect();
@@ -80,13 +80,13 @@ impl Connection {
         Some(Rc::new(Connection { inbox, _listeners: listeners }))
     }
 
-    /// From now on, news are for this one.
+    /// Sets the callback that is notified of each new event.
     pub(crate) fn listen(&self, on_news: Callback<()>) {
         self.inbox.on_news.replace(on_news);
     }
 }
 
-/// Reads `1=127.0.0.1:9092,2=127.0.0.1:9093`.
+/// Parses `1=127.0.0.1:9092,2=127.0.0.1:9093`.
 fn addresses(text: &str) -> BTreeMap<i32, SocketAddr> {
     let address = |broker: &str| {
         let (id, address) = broker.split_once('=')?;
@@ -95,12 +95,12 @@ fn addresses(text: &str) -> BTreeMap<i32, SocketAddr> {
     text.split(',').filter_map(address).collect()
 }
 
-/// The cluster of the server.
+/// The server's live cluster.
 pub(crate) struct Live {
     connection: Rc<Connection>,
-    /// Its run, while another one is on the screen.
+    /// The server's run, while another run is displayed.
     aside: Option<Player>,
-    /// Whether the server can't be heard.
+    /// Whether the connection to the server is lost.
     is_lost: bool,
 }
 
@@ -109,7 +109,7 @@ impl Live {
         Live { connection, aside: None, is_lost: false }
     }
 
-    /// `bootstrap.servers` of its cluster.
+    /// The `bootstrap.servers` value for the cluster.
     pub(crate) fn address(&self) -> Rc<str> {
         let brokers = self.connection.inbox.brokers.borrow();
         brokers.values().next().map(SocketAddr::to_string).unwrap_or_default().into()
@@ -120,7 +120,7 @@ impl Live {
         self.connection.inbox.brokers.borrow().iter().map(|(id, address)| (*id, address.port())).collect()
     }
 
-    /// What the server has told since the last call.
+    /// Takes the events received since the last call.
     pub(super) fn news(&mut self) -> VecDeque<News> {
         let news = self.connection.inbox.news.take();
         if let Some(last) = news.back() {
@@ -129,7 +129,7 @@ impl Live {
         news
     }
 
-    /// Gives the cluster a command. The server sends its answer, or what is wrong with it.
+    /// Sends a command to the server, which responds with the command's output or its error.
     pub(super) fn give(&self, line: String) -> Answer {
         let (tell, answer) = oneshot::channel();
         spawn_local(async move {
@@ -140,7 +140,7 @@ impl Live {
         answer
     }
 
-    /// Another run takes the screen. The server's goes on aside.
+    /// Keeps `player` in the background if it follows the server, because another run is about to be displayed.
     pub(super) fn set_aside(&mut self, player: Player) {
         if player.lab.is_followed() {
             self.aside = Some(player);
@@ -151,7 +151,7 @@ impl Live {
         self.aside.as_mut()
     }
 
-    /// The server's run, as it is now.
+    /// Takes the server's run out of the background, positioned at the live edge.
     pub(super) fn take_back(&mut self) -> Option<Player> {
         let mut player = self.aside.take()?;
         player.go_live();

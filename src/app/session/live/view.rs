@@ -1,4 +1,4 @@
-//! The bar over the scene that says how what is on the screen differs from the cluster of the server as it is now. Only live has no frame.
+//! The banner above the scene that says how the displayed run differs from the server's live cluster. The live view itself has no banner.
 
 use crate::app::act::{Act, Run, Time};
 use crate::app::session::Session;
@@ -10,18 +10,18 @@ use yew::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Apart {
-    /// It is the cluster so long ago. Now it has come so far.
+    /// The playhead is `ago` behind the live cluster, whose time is `now`.
     Past { ago: Micros, now: Micros },
-    /// It is another run. The cluster's has this number.
+    /// Another run is displayed. `live` is the id of the server's run.
     Simulation { live: RunId },
-    /// The server can't be heard since this instant of its run.
+    /// The connection to the server was lost at this instant of its run.
     Lost { since: Micros },
-    /// The simulation has come to another state than the cluster, at this instant or before.
+    /// The local simulation's state diverged from the server's, at or before this instant.
     Differs { since: Micros },
 }
 
 impl Session {
-    /// How the run on the screen differs from the server's cluster; none if it doesn't, or if the page has no server.
+    /// How the displayed run differs from the live cluster. `None` if it doesn't, or if the page has no server.
     pub(crate) fn apart(&self) -> Option<Apart> {
         let (live, lab) = (self.live.as_ref()?, &self.player.lab);
         let now = lab.end_at();
@@ -37,7 +37,7 @@ impl Session {
         live.is_lost.then_some(Apart::Lost { since: now })
     }
 
-    /// The bar that says so, and the class of the stage under it.
+    /// Renders the banner, if one is needed, and returns it with the CSS class for the stage.
     pub(crate) fn bar(&self, ui: &Ui) -> Option<(&'static str, Html)> {
         let (apart, lang) = (self.apart()?, ui.lang);
         let address = self.live.as_ref().map(|live| live.address()).unwrap_or_default();

@@ -1,9 +1,9 @@
-//! The runs that can be returned to. The browser keeps them, and the present one as it goes on, so that a reload or a crash loses nothing.
+//! The saved runs that the user can return to. They and the current run are kept in browser storage, so that a reload or crash loses
+//! nothing.
 
 mod picture;
 pub(crate) mod view;
 
-use kafka_playground::world::error::{ScenarioError};
 use crate::app::browser::{panic_report, storage};
 use crate::app::ui::{clock_at, set_if_changed};
 use js_sys::Date;
@@ -14,25 +14,25 @@ use kafka_playground::sim::{EPOCH, Micros};
 use kafka_playground::text::twin::twin_name;
 use kafka_playground::text::{Lang, Rich, Word, branch_name, branched_at, from_incident, simulated};
 use kafka_playground::world::command::When;
+use kafka_playground::world::error::ScenarioError;
 use picture::Picture;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::rc::Rc;
 use view::{Copied, Row, RunsView};
 
-/// How many runs without a name are kept.
 const UNNAMED: usize = 20;
-/// How many runs from links are kept in which nobody did anything.
+/// How many runs are kept that were opened from a link and never modified.
 const ONLY_SEEN: usize = 5;
-/// The browser keeps the playhead at most this often, in milliseconds.
+/// The minimum time between two saves of the playhead.
 const SAVE_EVERY: f64 = 1_000.0;
-/// A run that has gone on for so many milliseconds since it was opened doesn't break the program.
+/// A run that has been open for this long without a panic is no longer suspected of crashing the program.
 const TRUSTED_AFTER: f64 = 3_000.0;
-/// What the browser keeps: each run under a name that begins like this, and which of them is on the screen.
+/// Storage keys: the prefix of each run's key, and the key that identifies the displayed run.
 const RUN: &str = "run.";
 const PRESENT: &str = "present";
 
-/// When a run began, in milliseconds of the real clock.
+/// Identifies a run by its wall-clock creation time, in milliseconds since the Unix epoch.
 pub(crate) type RunId = u64;
 
 /// Where a run comes from.
@@ -41,38 +41,39 @@ pub(crate) enum Source {
     /// The scene that the page opens with.
     #[default]
     Opening,
-    /// Another run, which was left at an instant; the two share their first commands.
+    /// A branch of another run from instant `at`. The two runs share their first `shared` commands.
     Branch {
         at: Micros,
         shared: usize,
     },
-    /// The cluster of the server that the page comes from, by its address.
+    /// The live cluster of this page's server, with its address.
     Live {
         address: Rc<str>,
     },
-    /// What could have come of that cluster at an instant, without its applications. Both share their first commands.
+    /// A simulated branch of the live cluster from instant `at`, without its applications. The two runs share their first `shared`
+    /// commands.
     Simulation {
         at: Micros,
         shared: usize,
     },
-    /// A cluster that was pasted, or made in the console.
+    /// A cluster that was pasted, or created in the console.
     Cluster,
-    /// What another run would have been with this changed. These first commands are not the person's.
+    /// A twin of another run, with `change` applied. The first `shared` commands were not entered by the user.
     Twin {
         change: String,
         shared: usize,
-        /// How many of them set the scene up.
+        /// How many of the shared commands set up the scene.
         #[serde(default)]
         opening: usize,
     },
-    /// A past cluster, as it was at this time in milliseconds since 1970.
+    /// A real cluster as it was at this time, in milliseconds since the Unix epoch.
     Incident {
         time: i64,
     },
     Link,
-    /// A file of this name.
+    /// A file with this name.
     File(String),
-    /// A question with its title in English and Korean. These first commands are its own.
+    /// A question, with its title in English and Korean. The first `shared` commands belong to the question.
     Question {
         folder: String,
         title: [String; 2],
@@ -80,28 +81,29 @@ pub(crate) enum Source {
     },
 }
 
+/// A run as it is saved in browser storage.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Run {
     id: RunId,
     parent: Option<RunId>,
     source: Source,
-    /// What a person calls it.
+    /// The name that the user gave the run.
     name: Option<String>,
-    /// What its link called it, and how many commands that had.
+    /// The title in the link that opened the run, and the link's number of commands.
     #[serde(default)]
     linked: (String, usize),
-    /// Its first command that no other run has.
+    /// The time and text of the first command that the user added to this run.
     first: Option<(Micros, String)>,
-    /// Its commands.
+    /// The run's commands as scenario text.
     scenario: String,
     playhead: Micros,
     end: Micros,
-    /// When it was last on the screen, in milliseconds of the real clock.
+    /// When the run was last displayed, in milliseconds since the Unix epoch.
     used: f64,
     picture: Picture,
 }
 
-/// What a reload needs to know of the present run, besides its commands.
+/// The playback state of the current run that is restored after a reload.
 #[derive(Serialize, Deserialize)]
 struct Present {
     run: RunId,
@@ -114,25 +116,25 @@ struct Present {
 #[derive(Default)]
 pub(crate) struct RunsState {
     present: Run,
-    /// The one that was left last comes first.
+    /// The other runs, most recently used first.
     others: Vec<Run>,
-    /// Whether the browser is asked to keep them.
+    /// Whether runs are saved to browser storage.
     is_kept: bool,
-    /// Whether it refuses to, and whether the person knows.
+    /// Whether the browser refused to save. `is_refusal_reported` is whether the user has been notified.
     is_refused: bool,
     is_refusal_told: bool,
-    /// What was copied last of the present run, and whether the browser let it.
+    /// The text last copied from the current run, and whether copying succeeded.
     pub(crate) shared: Option<Copied>,
-    /// When it was copied, in milliseconds since 1970.
+    /// When that text was copied, in milliseconds since the Unix epoch.
     pub(crate) copied_at: f64,
-    /// Why the last run or file wasn't opened, and at which line.
+    /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
-    /// The run of the last visit wasn't opened, because it broke the program.
+    /// Whether the run from the last visit was not restored because it crashed the program.
     pub(crate) is_held_back: bool,
-    /// The run and the number of its commands that the browser has, and when it was last given something.
+    /// The id and command count of the run as last saved. `saved_at` is the time of the last save.
     saved: (RunId, usize),
     saved_at: f64,
-    /// Since when the present run has to show that it doesn't break the program.
+    /// When the current run was marked as a possible cause of a crash, if it still is.
     doubted_since: Option<f64>,
     pub(crate) view: Rc<RunsView>,
 }
@@ -142,7 +144,7 @@ impl Run {
         Run { id, source, ..Run::default() }
     }
 
-    /// Takes down what a lab has recorded of it.
+    /// Updates the saved commands, playhead and end from `lab`.
     fn record(&mut self, lab: &Lab) {
         self.first = self.first_of(lab);
         if !self.is_live() {
@@ -167,12 +169,12 @@ impl Run {
         Some((first.when.at, first.command.to_string()))
     }
 
-    /// Whether anything would be lost with it: its name, or what a person did in it.
+    /// Whether deleting the run would lose user input: its name or a command.
     fn has_own(&self, lab: &Lab) -> bool {
         self.name.is_some() || self.first_of(lab).is_some()
     }
 
-    /// The name that somebody gave it, here or elsewhere; empty if nobody did.
+    /// The run's explicit name, from the user, its file or its link. Empty if it has none.
     fn given_title(&self) -> &str {
         match (&self.name, &self.source) {
             (Some(name), _) | (None, Source::File(name)) => name,
@@ -180,12 +182,12 @@ impl Run {
         }
     }
 
-    /// Whether it is as its link made it, so that the link can open it again.
+    /// Whether the run came from a link and is unmodified, so that the link can restore it.
     fn is_only_seen(&self) -> bool {
         self.source == Source::Link && self.first.is_none()
     }
 
-    /// Whether it is the server's, which has it whenever the page asks.
+    /// Whether this is the server's run, which the server can resend at any time.
     fn is_live(&self) -> bool {
         matches!(self.source, Source::Live { .. })
     }
@@ -194,7 +196,7 @@ impl Run {
         matches!(self.source, Source::Question { .. })
     }
 
-    /// The folder of its question, unless a person has done something in it.
+    /// The folder of the run's question, unless the user has modified the run.
     fn question(&self) -> Option<&str> {
         match &self.source {
             Source::Question { folder, .. } if self.name.is_none() && self.first.is_none() => Some(folder),
@@ -202,7 +204,7 @@ impl Run {
         }
     }
 
-    /// From where on it differs from the run that it branched from.
+    /// The instant at which the run branched from its parent, or the start if it isn't a branch.
     fn begins_at(&self) -> Micros {
         if let Source::Branch { at, .. } | Source::Simulation { at, .. } = self.source { at } else { EPOCH }
     }
@@ -237,15 +239,15 @@ impl Run {
 }
 
 impl RunsState {
-    /// The list of a visit, with the opening scene as the present run.
+    /// Creates the state with the opening scene as the current run.
     pub(crate) fn new() -> RunsState {
         RunsState { present: Run::new(Date::now() as RunId, Source::Opening), ..RunsState::default() }
     }
 
-    /// The present run, recorded by this lab, is left for a new one.
+    /// Replaces the current run, which `lab` has recorded, with a new one. The old run is saved if it is worth keeping.
     pub(crate) fn leave(&mut self, lab: &Lab, source: Source) {
         let is_branch = matches!(source, Source::Branch { .. } | Source::Simulation { .. });
-        // Nobody chose the scene that the page opened with before it heard of a cluster.
+        // The user didn't choose the opening scene that was shown before the live cluster connected, so it needn't be kept.
         let is_same = source == self.present.source || matches!(source, Source::Live { .. });
         let mut next = Run::new(self.new_id(), source);
         next.parent = is_branch.then_some(self.present.id);
@@ -257,7 +259,7 @@ impl RunsState {
         }
     }
 
-    /// The present run is left for that of a link. One that is called the same and has the same commands is the same run.
+    /// Replaces the current run with the run of a link. A known run with the same title and commands is reused.
     pub(crate) fn open_link(&mut self, lab: &Lab, linked: &Lab, title: &str) {
         let scenario = scenario_of(linked.commands(), linked.in_turn());
         let is_same = |run: &&Run| !run.is_question() && run.scenario == scenario && [run.given_title(), ""].contains(&title);
@@ -274,17 +276,18 @@ impl RunsState {
         }
     }
 
-    /// What links of the present run call it.
+    /// The title for links to the current run.
     pub(crate) fn shared_title(&self) -> &str {
         self.present.given_title()
     }
 
-    /// The run on the screen.
+    /// The id of the displayed run.
     pub(crate) fn present(&self) -> RunId {
         self.present.id
     }
 
-    /// The present run goes on without its last command; with it, it becomes a branch. Further undoing adds nothing to that.
+    /// Records an undo: the current run continues without its last command, and the version with that command is saved as a branch.
+    /// Repeated undos add no further branches.
     pub(crate) fn undo(&mut self, lab: &Lab, branch: Source) {
         let mut undone = Run::new(self.new_id(), branch.clone());
         undone.parent = Some(self.present.id);
@@ -300,7 +303,8 @@ impl RunsState {
         self.saved = (0, 0);
     }
 
-    /// Runs a run of the list. It may break the program, so the next visit doesn't begin with it unless it has gone on for a while.
+    /// Simulates a saved run. Because that may crash the program, the next visit doesn't restore the run unless it has been open for a
+    /// while.
     pub(crate) fn open(&mut self, id: RunId) -> Result<Option<Player>, ScenarioError> {
         let Some(run) = self.others.iter().find(|run| run.id == id) else { return Ok(None) };
         panic_report::doubt();
@@ -308,7 +312,7 @@ impl RunsState {
         run.open().map(Some)
     }
 
-    /// The present run is left for one of the list.
+    /// Replaces the current run with a saved one.
     pub(crate) fn return_to(&mut self, lab: &Lab, id: RunId) {
         let Some(index) = self.others.iter().position(|run| run.id == id) else { return };
         let next = self.others.remove(index);
@@ -321,24 +325,24 @@ impl RunsState {
         }
     }
 
-    /// So many of the present run's commands are not the person's.
+    /// Marks the first `commands` commands of the current run as belonging to its question rather than to the user.
     pub(crate) fn share(&mut self, commands: usize) {
         if let Source::Question { shared, .. } = &mut self.present.source {
             *shared = commands;
         }
     }
 
-    /// The question that a run of the list still has to answer.
+    /// The folder of a saved run's question, if that question is unfinished.
     pub(crate) fn question(&self, id: RunId) -> Option<&str> {
         self.others.iter().find(|run| run.id == id && run.playhead < run.end)?.question()
     }
 
-    /// The run of the server's cluster.
+    /// The id of the server's run.
     pub(crate) fn live(&self) -> Option<RunId> {
         [&self.present].into_iter().chain(&self.others).find(|run| run.is_live()).map(|run| run.id)
     }
 
-    /// Whether the present run comes from the scene that the page opens with, which shows newcomers what to click.
+    /// Whether the current run derives from the opening scene, which shows hints for new users.
     pub(crate) fn is_opening(&self) -> bool {
         self.root(&self.present).source == Source::Opening
     }
@@ -353,7 +357,7 @@ impl RunsState {
         self.write(&run);
         let (mut unnamed, mut only_seen) = (0, usize::from(run.is_only_seen()));
         self.others.retain(|other| {
-            // Anybody can ask a question or open a link again, so these take nothing else its place.
+            // Questions and unmodified links can be reopened, so they don't count towards the limit for unnamed runs.
             let is_kept = match other.question() {
                 Some(question) => run.question() != Some(question),
                 None if other.name.is_some() || other.is_live() => true,
@@ -395,16 +399,16 @@ impl RunsState {
         (Date::now() as RunId).max(newest + 1)
     }
 
-    // ---- what the browser keeps
+    // ---- browser storage
 
-    /// Reads the runs of earlier visits.
+    /// Loads the runs of earlier visits and enables saving.
     pub(crate) fn recall(&mut self) {
         self.is_kept = true;
         self.others = storage::all(RUN);
         self.others.sort_by_cached_key(|run| Reverse(run.used as RunId));
     }
 
-    /// The same, and gives the one that was on the screen, ready to go on, with the speed that a person had fixed.
+    /// Loads the runs of earlier visits. Returns the player of the run that was displayed last, and the user's fixed speed, if any.
     pub(crate) fn restore(&mut self) -> Option<(Player, Option<Rate>)> {
         self.recall();
         let Present { run, playhead, end, is_playing, fixed } = storage::read_own(PRESENT)?;
@@ -424,7 +428,7 @@ impl RunsState {
         Some((player, fixed))
     }
 
-    /// Gives the browser what changed: new commands at once, the playhead now and then. True when it refuses for the first time.
+    /// Saves new commands immediately, and the playhead periodically. Returns true the first time that the browser refuses.
     pub(crate) fn save(&mut self, player: &Player, fixed: Option<Rate>, at_once: bool) -> bool {
         let (lab, now) = (&player.lab, Date::now());
         let state = (self.present.id, lab.commands().len());
@@ -433,7 +437,7 @@ impl RunsState {
             panic_report::trust();
         }
         let is_new = self.saved != state;
-        // A reload goes back from a question to the run before.
+        // Live runs and unmodified questions aren't saved as current, so a reload returns from a question to the previous run.
         let is_passing = self.present.is_live() || self.present.is_question() && !self.present.has_own(lab);
         if !self.is_kept || is_passing || !(is_new || at_once || now > self.saved_at + SAVE_EVERY) {
             return false;
@@ -450,7 +454,7 @@ impl RunsState {
         self.is_refused && !std::mem::replace(&mut self.is_refusal_told, self.is_refused)
     }
 
-    /// Another tab has changed what the browser keeps under this name. Where both go on with the same run, it becomes two.
+    /// Handles another tab's change to the storage key `name`. If both tabs continue the same run, this tab's copy gets a new id.
     pub(crate) fn changed_elsewhere(&mut self, name: &str) {
         if name == self.present.key() {
             self.present.id = self.new_id();
@@ -468,9 +472,9 @@ impl RunsState {
         }
     }
 
-    // ---- what the page shows
+    // ---- view
 
-    /// Renews the present run's name and, while the list is open, the list.
+    /// Refreshes the current run's name and, if the list is open, its rows.
     pub(crate) fn refresh(&mut self, lang: Lang, lab: &Lab, timeline: &Timeline, is_open: bool) {
         let title = self.present.title(lang, self.present.first_of(lab).as_ref());
         let name = title.text().into();
@@ -482,7 +486,7 @@ impl RunsState {
         } else {
             Vec::new()
         };
-        // The button says it for a moment, because time goes on and another link would be a new one.
+        // Show the "copied" state only briefly, because the link becomes outdated as the run continues.
         self.shared.take_if(|shared| shared.is_copied && Date::now() - self.copied_at > 3_000.0);
         let (shared, error) = (self.shared.clone(), self.error.clone());
         let (is_live, is_refused, is_held_back) = (self.present.is_live(), self.is_refused, self.is_held_back);
@@ -502,7 +506,7 @@ impl RunsState {
         }
     }
 
-    /// Each run followed by its branches; the run that was used last comes first, with all that belongs to it.
+    /// The runs in display order: each root run is followed by its branches, and the most recently used group comes first.
     fn in_order(&self) -> Vec<&Run> {
         let mut runs: Vec<(usize, &Run)> = Vec::new();
         let mut roots: Vec<RunId> = Vec::new();
@@ -518,7 +522,7 @@ impl RunsState {
         runs.into_iter().map(|(_, run)| run).collect()
     }
 
-    /// The run that a branch, its parent and so on come from, as far as they are still kept.
+    /// The oldest ancestor of `run` that is still saved, or `run` itself.
     fn root<'a>(&'a self, run: &'a Run) -> &'a Run {
         let parent = |run: &Run| [&self.present].into_iter().chain(&self.others).find(|other| Some(other.id) == run.parent);
         let mut root = run;
@@ -530,7 +534,7 @@ impl RunsState {
 }
 
 impl Run {
-    /// The name under which the browser keeps it.
+    /// The run's key in browser storage.
     fn key(&self) -> String {
         format!("{RUN}{}", self.id)
     }

@@ -1,4 +1,4 @@
-//! A run's timeline, small enough for a line of the list.
+//! A thumbnail of a run's timeline for the list of runs.
 
 use kafka_playground::lab::Lab;
 use kafka_playground::scene::timeline::{self, Chronicle, Mark, Timeline, TimelineInput};
@@ -6,13 +6,13 @@ use kafka_playground::sim::Micros;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
-/// The picture's size.
+/// The thumbnail's size in CSS pixels.
 const WIDTH: u32 = 284;
 const HEIGHT: u32 = 14;
-/// Marks of one kind that are nearer to each other would run into one.
+/// The minimum distance between marks of the same kind. Closer marks would overlap.
 const NEAR: u32 = 3;
 
-/// The data of an SVG path for each kind of line and mark.
+/// A timeline thumbnail, as SVG path data for each kind of line and mark.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Picture {
     line: String,
@@ -25,7 +25,7 @@ pub(crate) struct Picture {
 }
 
 impl Picture {
-    /// A whole run from an instant on.
+    /// Builds the thumbnail of a whole run, starting at instant `from`.
     pub(super) fn of(lab: &Lab, from: Micros) -> Picture {
         let mut chronicle = Chronicle::default();
         chronicle.follow(lab.first_facts(usize::MAX));
@@ -34,7 +34,7 @@ impl Picture {
         Picture::new(&chronicle.timeline(&input), from)
     }
 
-    /// A timeline from an instant on.
+    /// Builds the thumbnail of a timeline, starting at instant `from`.
     pub(super) fn new(timeline: &Timeline, from: Micros) -> Picture {
         let place = |x: u32| x * WIDTH / timeline::WIDTH;
         let (from, end) = (timeline.axis.x(from), place(timeline.end));

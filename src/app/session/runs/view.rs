@@ -1,6 +1,5 @@
-//! The list of runs in the rail: each opens with a click, and can be renamed or deleted.
+//! The list of runs in the rail. The user can open, rename or delete each run.
 
-use kafka_playground::world::error::{ScenarioError};
 use super::RunId;
 use super::picture::Picture;
 use crate::app::act::{self, Act, RailPage, Share};
@@ -8,55 +7,56 @@ use crate::app::browser::files;
 use crate::app::ui::still::{has, use_still};
 use crate::app::ui::{Ui, aria, icon, rich};
 use kafka_playground::text::{Rich, Word, run_refused};
+use kafka_playground::world::error::ScenarioError;
 use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
-/// Many chats and mail programs cut off links that are longer than this.
+/// Many chat and mail programs truncate links that are longer than this.
 const LONG_LINK: usize = 8_000;
 
-/// A run of the list.
+/// One run in the list.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Row {
     pub(crate) id: RunId,
     pub(crate) title: Rich,
-    /// What a person called it; empty if nobody did.
+    /// The name that the user gave the run, or an empty string.
     pub(crate) name: AttrValue,
-    /// How long it has lived.
+    /// The formatted time at the end of the run.
     pub(crate) end: Rc<str>,
     pub(crate) is_present: bool,
-    /// It is the server's cluster.
+    /// Whether this is the server's live run.
     pub(crate) is_live: bool,
     pub(crate) is_branch: bool,
     pub(crate) picture: Picture,
 }
 
-/// What was copied last, to be shown elsewhere.
+/// The text that the user last copied for sharing.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Copied {
     pub(crate) what: Share,
     pub(crate) text: Rc<str>,
-    /// The playhead.
+    /// The formatted playhead time when the text was copied.
     pub(crate) at: Rc<str>,
-    /// Whether the browser let it.
+    /// Whether copying to the clipboard succeeded.
     pub(crate) is_copied: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct RunsView {
-    /// The present run's name.
+    /// The current run's name.
     pub(crate) name: AttrValue,
-    /// It is the server's cluster.
+    /// Whether the current run is the server's live run.
     pub(crate) is_live: bool,
     /// Empty while the list is closed.
     pub(crate) rows: Vec<Row>,
     pub(crate) shared: Option<Copied>,
-    /// Why the last run or file wasn't opened, and at which line.
+    /// The line number and error for the last run or file that failed to open.
     pub(crate) error: Option<ScenarioError>,
-    /// The browser refuses to keep runs.
+    /// Whether the browser refuses to save runs.
     pub(crate) is_refused: bool,
-    /// The run of the last visit wasn't opened, because it broke the program.
+    /// Whether the run from the last visit was not restored because it crashed the program.
     pub(crate) is_held_back: bool,
 }
 
@@ -64,7 +64,7 @@ pub(crate) struct RunsView {
 pub(crate) struct RunsProps {
     pub(crate) ui: Ui,
     pub(crate) view: Rc<RunsView>,
-    /// A real cluster's past is open, which is no run.
+    /// Whether an incident is displayed instead of a run.
     pub(crate) has_incident: bool,
 }
 
@@ -76,10 +76,10 @@ pub(crate) fn Runs(RunsProps { ui, view, has_incident }: &RunsProps) -> Html {
         if let Some(file) = field.files().and_then(|files| files.get(0)) {
             files::open(file, on.clone());
         }
-        // So that the same file can be chosen again.
+        // Reset the input so that the same file can be chosen again.
         field.set_value("");
     };
-    // A run that is opened moves to the top, but not from under the pointer.
+    // An opened run moves to the top, but the order is frozen while the list is hovered or focused.
     let place = use_node_ref();
     let ids: Vec<RunId> = view.rows.iter().map(|row| row.id).collect();
     let order = use_still(&place, &ids, |list| has(list, ":hover, :focus-visible"), |_| false);
@@ -128,7 +128,7 @@ fn button(ui: &Ui, name: &'static str, word: Word, act: act::Run) -> Html {
     html! { <button type="button" class="button" onclick={ui.act(Act::Run(act))}>{ icon(name) }{ ui.say(word) }</button> }
 }
 
-/// A link of the run. Where the browser refuses to copy it, and for HTML, the text itself stands below.
+/// Renders the button that copies the run's link. The text itself is shown below if copying failed or if it is embed HTML.
 fn share(ui: &Ui, shared: Option<&Copied>) -> Html {
     let is_copied = shared.is_some_and(|shared| shared.what == Share::Link && shared.is_copied);
     let text = shared.filter(|shared| shared.what == Share::Frame || !shared.is_copied).map(|shared| shared.text.clone());
@@ -153,7 +153,7 @@ struct SelectedProps {
     text: Rc<str>,
 }
 
-/// A text to be copied by hand, selected.
+/// A read-only text area with its content selected, for copying manually.
 #[function_component]
 fn Selected(SelectedProps { ui, text }: &SelectedProps) -> Html {
     let field = use_node_ref();

@@ -1,4 +1,4 @@
-//! Who belongs to a group: a consumer more, and another group for the one that is selected.
+//! Controls for a group's membership: add a consumer, or move the selected consumer to another group.
 
 use crate::app::act::{Act, Selected};
 use crate::app::ui::{Ui, chosen, icon};
@@ -11,12 +11,13 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
+/// The data for a group's membership controls.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Crew {
     pub(super) group: Rc<str>,
-    /// The member that is selected.
+    /// The selected member.
     pub(super) selected: Option<(NodeId, Rc<str>)>,
-    /// Where it could go.
+    /// The other groups that the selected member could move to.
     others: Vec<Rc<str>>,
 }
 
@@ -31,7 +32,7 @@ pub(super) fn read(world: &World, group: &Rc<str>, selected: Option<&Selected>) 
     Crew { group: group.clone(), selected, others: other_groups(world, group) }
 }
 
-/// Where a member of this group could go.
+/// The other groups that a member of `group` could move to.
 pub(crate) fn other_groups(world: &World, group: &Rc<str>) -> Vec<Rc<str>> {
     let groups: BTreeSet<&Rc<str>> = world.consumers().filter_map(|(_, consumer)| consumer.group.as_ref()).collect();
     groups.into_iter().filter(|other| *other != group).cloned().collect()
@@ -61,7 +62,7 @@ pub(crate) fn move_to(ui: &Ui, groups: &[Rc<str>], name: &Rc<str>) -> Html {
     let name = name.clone();
     let onchange =
         ui.act_of(move |event: Event| Some(Act::Join(Some(name.clone()), chosen(&event).filter(|group| !group.is_empty())?.into())));
-    // After a move there are other groups to choose from, and none is chosen.
+    // The key resets the selector after a move, when the list of groups changes.
     html! {
         <select key={groups.join(",")} class="crew-move" aria-label={ui.say(Word::MoveToGroup)} {onchange}>
             <option value="" selected=true>{ ui.say(Word::MoveToGroup) }</option>
@@ -72,7 +73,8 @@ pub(crate) fn move_to(ui: &Ui, groups: &[Rc<str>], name: &Rc<str>) -> Html {
     }
 }
 
-/// The commands with which a consumer joins a group as the members there did: a new one, or one that leaves its own group for it.
+/// The commands that make a consumer join `group` with the same settings as its last member. `consumer` names an existing consumer, which
+/// is closed first; `None` creates a new one.
 pub(crate) fn join(world: &World, consumer: Option<&Rc<str>>, group: &Rc<str>) -> Vec<Command> {
     let Some(like) = members(world, group).last() else { return Vec::new() };
     let mut commands = Vec::new();
@@ -89,7 +91,7 @@ pub(crate) fn join(world: &World, consumer: Option<&Rc<str>>, group: &Rc<str>) -
     commands
 }
 
-/// The next name of the same kind that no client has had.
+/// The next unused client name with the same prefix as `name`.
 fn next_name(world: &World, name: &str) -> Rc<str> {
     let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
     let number: u64 = name[stem.len()..].parse().unwrap_or(1);

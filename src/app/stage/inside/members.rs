@@ -1,4 +1,4 @@
-//! The members of a group: up to six as rows, more as tiles. A column is a partition, and its height the lag.
+//! The members of a group: up to six are drawn as rows, more as tiles. Each column is a partition, and its height shows the lag.
 
 use super::crew::{Crew, tools};
 use crate::app::act::{Act, Selected};
@@ -15,22 +15,22 @@ use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// With so few members, each has a row with its partitions' names.
+/// Up to this many members, each gets a row that names its partitions.
 const ROWS: usize = 6;
-/// Sizes of tiles, with the space between them; the first is taken with which all of them find room.
+/// Tile sizes as (width, height, gap), largest first. The first size at which all tiles fit is used.
 const SIZES: [(f64, f64, f64); 4] = [(88.0, 38.0, 6.0), (40.0, 34.0, 6.0), (22.0, 20.0, 4.0), (9.0, 8.0, 2.0)];
-/// The height that there is for them.
+/// The height available for all tiles.
 const ROOM: f64 = 372.0;
 
 /// How the members are drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct MemberOptions {
     pub(super) width: f64,
-    /// The others are faint.
+    /// If set, members outside this category are dimmed.
     pub(super) only: Option<Glance>,
 }
 
-/// Where each tile is.
+/// The layout of the tiles.
 struct Grid {
     columns: usize,
     wide: f64,
@@ -79,7 +79,7 @@ pub(super) fn inside(ui: &Ui, view: &MembersInside, crew: &Crew, options: Member
     }
 }
 
-/// The shapes of many tiles in few elements: outlines, wells, and lags.
+/// SVG path data for the outlines, column backgrounds and lag bars of all tiles. Merging them keeps the number of elements small.
 #[derive(Default)]
 struct Shapes {
     idle: String,
@@ -98,7 +98,7 @@ impl Shapes {
             _ => &mut self.calm,
         };
         block(outline, x, y, grid.wide, grid.tall);
-        // Names and numbers stand before the columns of a row.
+        // In a row, the member's name comes before the columns.
         let (left, most_wide) = if grid.columns == 1 { (96.0, 108.0) } else { (3.5, 9.5) };
         let count = tile.reads.len().max(1) as f64;
         let step = ((grid.wide - left - 3.0) / count).min(most_wide + 2.5);
@@ -184,7 +184,7 @@ fn tiles(ui: &Ui, view: &MembersInside, crew: &Crew, options: MemberOptions) -> 
     }
 }
 
-/// What has room in a row: the member's name, and each partition with its lag.
+/// The labels of a row: the member's name, and each partition with its lag.
 fn row_names(tile: &Tile, (x, y): (f64, f64)) -> Html {
     html! {
         <g aria-hidden="true">
@@ -223,7 +223,8 @@ fn button(ui: &Ui, tile: &Tile, (x, y): (f64, f64), grid: &Grid, is_first: bool,
     }
 }
 
-/// In the rail: how the selected member keeps up, and how many there are of each kind. A click on a count dims the others.
+/// The side panel's summary: whether the selected member keeps up, and the number of members in each category. Clicking a count dims the
+/// other members.
 pub(super) fn at_a_glance(ui: &Ui, view: &MembersInside, crew: &Crew, only: Option<Glance>) -> Html {
     let selected = crew.selected.as_ref().and_then(|(node, _)| view.tiles.iter().find(|tile| tile.node == *node));
     html! {
@@ -256,7 +257,7 @@ fn glances(ui: &Ui, view: &MembersInside, only: Option<Glance>) -> Html {
     }
 }
 
-/// The same group under each assignor.
+/// How each assignor would distribute the partitions of this group.
 fn dealt(ui: &Ui, view: &MembersInside, crew: &Crew, width: f64) -> Html {
     html! {
         <section class="dealt" aria-label={ui.say(Word::OtherAssignors)}>

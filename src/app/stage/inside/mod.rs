@@ -1,7 +1,7 @@
-//! The inside of an opened thing: it stands in the scene's place while time goes on.
+//! The inside view of an opened producer, partition or group. It replaces the scene while playback continues.
 //!
-//! Each inside reads its value in `scene::inside` and draws it in a file of its own. A new one is a variant of [`Inside`] with its line in
-//! [`tabs`], in [`read`] and in [`view::body`].
+//! Each inside view gets its data from `scene::inside` and is rendered in its own file. To add one, add a variant to `InsideTab` and a case
+//! to `tabs`, `read` and `view::body`.
 
 pub(crate) mod crew;
 mod members;
@@ -37,26 +37,26 @@ use std::rc::Rc;
 use view::{Opened, OpenedView};
 use yew::{Html, html};
 
-/// How many steps of repeated runs a frame may take.
+/// How many steps of twin runs are simulated per frame during playback.
 const STEPS: usize = 4_000;
-/// From so many members on, a group is first shown at a glance.
+/// A group with at least this many members opens on the members overview.
 const MANY: usize = 7;
 
-/// What an opened thing shows. Every value is read from the run at the playhead.
+/// The content of the inside view. Every value is read from the run at the playhead.
 #[derive(Debug, Default, PartialEq)]
 enum Body {
     Batches(ProducerInside),
-    /// With the width it has, in CSS pixels.
+    /// The last field is the available width in CSS pixels.
     Rebalance(RebalanceInside, Crew, f64),
     Members(MembersInside, Crew, MemberOptions),
     Transactions(TransactionInside),
     Records(ShareInside),
-    /// It isn't there at this instant.
+    /// The opened item doesn't exist at this instant.
     #[default]
     Nothing,
 }
 
-/// The tabs of a thing, the first one shown first. A thing without any can't be opened.
+/// An item's tabs, with the default tab first. An item without tabs can't be opened.
 fn tabs(world: &World, thing: &Selected) -> &'static [Inside] {
     match thing {
         Selected::Producer(_) => &[Inside::Batches],
@@ -71,13 +71,13 @@ fn tabs(world: &World, thing: &Selected) -> &'static [Inside] {
     }
 }
 
-/// `window` is the width of the window.
+/// Reads the content of a tab that needs no twins. `window` is the window's width in CSS pixels.
 fn read(player: &Player, thing: &Selected, tab: Inside, selected: Option<&Selected>, window: f64) -> Option<Body> {
     let world = player.lab.world();
     let room = pieces::room(window);
     Some(match (tab, thing) {
         (Inside::Batches, Selected::Producer(node)) => {
-            // In a wide window, the requests in flight stand beside the batches.
+            // In a wide window, the requests in flight are shown beside the batches.
             let room = if Fold::of_window(window) == Fold::Wide { room * 2 / 3 } else { room };
             Body::Batches(inside::producer::read(world, *node, picked(selected), room)?)
         }
@@ -98,18 +98,18 @@ pub(crate) struct InsideState {
     thing: Option<Selected>,
     tab: Option<Inside>,
     compared: Compared,
-    /// The members that aren't dimmed.
+    /// The filter for the members that aren't dimmed.
     only: Option<Glance>,
     view: Rc<OpenedView>,
 }
 
 impl InsideState {
-    /// What is open.
+    /// The opened item, if any.
     pub(crate) fn opened(&self) -> Option<&Selected> {
         self.thing.as_ref()
     }
 
-    /// The run that was repeated with this changed, to compare the opened group.
+    /// The twin with this change that the opened group is compared with.
     pub(crate) fn twin(&self, change: &Change) -> Option<&Twin> {
         let twins = self.compared.twins.iter().map(|(_, twin, _)| twin);
         twins.filter(|twin| twin.stopped.is_none()).find(|twin| twin.change == *change)
@@ -129,7 +129,7 @@ impl InsideState {
         self.tab = Some(tab);
     }
 
-    /// `window` is its width in CSS pixels.
+    /// Rebuilds the view of the opened item. `window` is the window's width in CSS pixels.
     pub(crate) fn refresh(&mut self, player: &Player, selected: Option<&Selected>, window: f64) {
         let Some(thing) = &self.thing else { return };
         let world = player.lab.world();
@@ -152,7 +152,7 @@ impl InsideState {
         set_if_changed(&mut self.view, OpenedView { kind, name, tabs, tab, body });
     }
 
-    /// Repeats the run for a frame, if what is open compares it with others; true while there is something left to do.
+    /// Advances the twins for one frame if the open tab compares the run with them. Returns true while there is work left.
     pub(crate) fn repeat(&mut self, player: &Player) -> bool {
         let Some(Selected::Group(group)) = &self.thing else { return false };
         let Some(own) = GroupProtocol::of(player.lab.world(), group) else { return false };
@@ -161,12 +161,12 @@ impl InsideState {
             Some(Inside::Members) => inside::members::others(own),
             _ => return false,
         };
-        // While time stands still, nothing else needs the frame.
+        // While paused, the twins can use the whole frame.
         let steps = if player.playing { STEPS } else { 4 * STEPS };
         self.compared.advance(&player.lab, group, &others, steps)
     }
 
-    /// What the rail says about it, besides what is selected.
+    /// Renders the opened item's extra content in the rail, above the selection panel.
     pub(crate) fn beside(&self, ui: &Ui) -> Html {
         match &self.view.body {
             Body::Members(view, crew, options) if self.thing.is_some() => members::at_a_glance(ui, view, crew, options.only),
@@ -174,20 +174,20 @@ impl InsideState {
         }
     }
 
-    /// The command that answers for the record which the opened share group shows in detail.
+    /// The command that acknowledges the record which the opened share group shows in detail.
     pub(crate) fn answer(&self, answer: Acknowledgement) -> Option<Command> {
         let Body::Records(ShareInside { story: Some(story), .. }) = &self.view.body else { return None };
         let consumer = story.holder.as_ref()?.name.clone();
         Some(Command::Acknowledge { consumer, records: Some(vec![(story.partition.clone(), story.offset)]), answer })
     }
 
-    /// What stands in the scene's place, if a thing is open.
+    /// Renders the inside view, if an item is open.
     pub(crate) fn view(&self, ui: &Ui) -> Option<Html> {
         self.thing.as_ref().map(|_| html! { <Opened {ui} view={&self.view} /> })
     }
 }
 
-/// The width that an inside has in a window of this width.
+/// The width of the inside view for a window of this width.
 fn width(window: f64) -> f64 {
     stage_width(window) - 40.0
 }
@@ -203,7 +203,7 @@ pub(crate) fn stage_width(window: f64) -> f64 {
     window - rail
 }
 
-/// The offset of the selected record, if it is one of this partition.
+/// The offset of the selected record, if that record is in this partition.
 fn offset(selected: Option<&Selected>, partition: &TopicPartition) -> Option<i64> {
     record(selected).filter(|(of, _)| *of == partition).map(|(_, offset)| offset)
 }

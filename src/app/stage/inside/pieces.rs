@@ -1,4 +1,4 @@
-//! What insides are made of: rows of cells that arrow keys walk through.
+//! Shared building blocks of the inside views: tables of cells with arrow-key navigation.
 
 use crate::app::ui::rich;
 use kafka_playground::scene::layout::Fold;
@@ -8,19 +8,20 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-/// How many cells a row has room for in a window of this width.
+/// How many cells fit in a row, given the window width in CSS pixels.
 pub(super) fn room(window: f64) -> usize {
     let rail = if window >= 1200.0 { 324.0 } else { 0.0 };
     let (names, cell) = if Fold::of_window(window) == Fold::Narrow { (154.0, 28.0) } else { (220.0, 36.0) };
     ((window - rail - names) / cell).max(4.0) as usize
 }
 
-/// A table whose cells are buttons: arrow keys move between them, and W does what Enter does, because whatever is selected says why.
+/// A table whose cells are buttons. Arrow keys move the focus. W (why) acts like Enter, because selecting a cell already shows its
+/// explanation.
 pub(super) fn grid(class: &'static str, name: &'static str, rows: Html) -> Html {
     html! { <table class={classes!("cells", class)} aria-label={name} onkeydown={walk}><tbody>{ rows }</tbody></table> }
 }
 
-/// Tab reaches the newest cell of a row, and arrow keys go on from there.
+/// The `tabindex` of a cell. Tab reaches only the newest cell of a row; arrow keys reach the others.
 pub(super) fn tab_index<T: PartialEq>(row: &[T], cell: &T) -> &'static str {
     if row.last() == Some(cell) { "0" } else { "-1" }
 }
@@ -46,7 +47,7 @@ fn walk(event: KeyboardEvent) {
     }
 }
 
-/// The buttons of the whole table, or of a row.
+/// All buttons inside the element.
 fn buttons(of: &Element) -> Vec<HtmlElement> {
     let Ok(found) = of.query_selector_all("button") else { return Vec::new() };
     (0..found.length()).filter_map(|at| found.get(at)?.dyn_into().ok()).collect()
@@ -58,7 +59,7 @@ fn beside(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
     row.get(at.checked_add_signed(by)?).cloned()
 }
 
-/// The nearest button in the next row that has any.
+/// The nearest button in the next row that has buttons, searching upwards if `by` is negative and downwards otherwise.
 fn above(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
     let middle = |one: &HtmlElement| {
         let bounds = one.get_bounding_client_rect();
@@ -76,17 +77,17 @@ fn above(cell: &HtmlElement, by: isize) -> Option<HtmlElement> {
     }
 }
 
-/// A row on an axis where each step gets the same room, so that 4 ms and 40 s can be read side by side.
+/// A row on a time axis where every step has the same width, so that 4 ms and 40 s are both readable.
 pub(super) struct StepRow {
     pub(super) name: Html,
-    /// The row in one sentence.
+    /// The row's accessible label, in one sentence.
     pub(super) says: String,
     pub(super) bars: Vec<Bar>,
-    /// What stands behind the axis.
+    /// The content of the last column, to the right of the axis.
     pub(super) tail: Html,
 }
 
-/// What lasts from one step to another.
+/// A time interval, drawn as a bar from one step to another.
 pub(super) struct Bar {
     pub(super) from: Micros,
     pub(super) to: Micros,
@@ -94,7 +95,7 @@ pub(super) struct Bar {
     pub(super) text: Html,
 }
 
-/// A table with a column for each step, by its instant; what comes after `now` is pale.
+/// A table with one column per step. `heads` has the time and heading of each step. Columns after `now` are dimmed.
 pub(super) fn steps(name: String, heads: Vec<(Micros, Html)>, now: Micros, rows: Vec<StepRow>) -> Html {
     let column = |at: Micros| heads.partition_point(|(start, _)| *start < at);
     let passed = column(now).clamp(1, heads.len().max(1));
@@ -132,7 +133,7 @@ pub(super) fn steps(name: String, heads: Vec<(Micros, Html)>, now: Micros, rows:
     }
 }
 
-/// The sentence of this instant, and what the shapes mean.
+/// The footer: the caption for the current instant, and the legend.
 pub(super) fn foot(headline: &Rich, because: &Rich, legend: &[(&'static str, &'static str)]) -> Html {
     html! {
         <div class="stage-foot">

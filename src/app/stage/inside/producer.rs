@@ -10,10 +10,10 @@ use kafka_playground::scene::inside::producer::{Batch, Connection, Life, Produce
 use kafka_playground::text::{Word, inside as say, seconds_left, span};
 use yew::prelude::*;
 
-/// The states of the legend.
+/// The batch states listed in the legend.
 const STATES: [BatchState; 4] = [BatchState::Acknowledged, BatchState::InFlight, BatchState::Retrying, BatchState::Filling];
 
-/// The sent record that is selected.
+/// The ID of the selected record, if a send is selected.
 pub(super) fn picked(selected: Option<&Selected>) -> Option<RecordId> {
     match selected {
         Some(Selected::Why(Question::Send(record))) => Some(*record),
@@ -111,7 +111,7 @@ fn batch(ui: &Ui, row: &Row, batch: &Batch) -> Html {
     }
 }
 
-/// A broker's slots for requests.
+/// The in-flight request slots of the connection to one broker.
 fn slots(ui: &Ui, connection: &Connection, all: usize) -> Html {
     let taken = connection.requests.len() + connection.others;
     let carries = |(partition, records): &(TopicPartition, usize)| {
@@ -148,7 +148,7 @@ fn slots(ui: &Ui, connection: &Connection, all: usize) -> Html {
     }
 }
 
-/// One batch from `send()` to its end: what happened, and every timer.
+/// The lifecycle of one batch, from `send()` to completion, with all its timers.
 fn timers(ui: &Ui, life: &Life) -> Html {
     let mut has_gone = false;
     let head = |(at, step): &(i64, Step)| {

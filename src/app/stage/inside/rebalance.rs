@@ -1,4 +1,4 @@
-//! The inside of a group that rebalances: its members' partitions over time, in this run and in repetitions with other protocols.
+//! The inside view of a rebalance: each member's partitions over time, in this run and in reruns with other protocols.
 
 use super::crew::{Crew, tools};
 use crate::app::act::{Act, Selected};
@@ -16,18 +16,17 @@ use kafka_playground::text::{Word, list, rebalance as say, span};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// From one partition's bar to the next, and a bar's height.
+/// The vertical distance from one partition's bar to the next.
 const LINE: f64 = 14.5;
 const BAR: f64 = 12.5;
-/// Between two members.
 const BETWEEN: f64 = 8.0;
 
-/// Where an instant is drawn.
+/// Maps simulated time to an x coordinate.
 #[derive(Clone, Copy)]
 struct Axis {
     from: Micros,
     to: Micros,
-    /// The names stand left of it.
+    /// The x coordinate where the axis starts. Member names are drawn to its left.
     left: f64,
     width: f64,
 }
@@ -35,7 +34,7 @@ struct Axis {
 impl Axis {
     /// `room` is the width of the stage in CSS pixels.
     fn new(view: &RebalanceInside, room: f64) -> Axis {
-        // The figures stand beside the bars, or above them in the head line.
+        // The statistics go beside the bars if the stage is wide enough, otherwise above them.
         let (left, width) = if room >= 860.0 { (112.0, room - 256.0 - 26.0) } else { (44.0, room - 18.0) };
         Axis { from: view.from, to: view.to, left, width: width.max(220.0) }
     }
@@ -66,7 +65,7 @@ pub(super) fn inside(ui: &Ui, view: &RebalanceInside, crew: &Crew, room: f64) ->
     }
 }
 
-/// The time since the rebalance began.
+/// The time axis, labelled with the time since the rebalance began.
 fn ruler(ui: &Ui, axis: &Axis, began: Micros) -> Html {
     let fits = (axis.width - axis.left) / 90.0;
     let mut steps =
@@ -130,7 +129,7 @@ fn one(ui: &Ui, lived: &Lived, group: &Rc<str>, axis: &Axis, began: Micros, is_f
     }
 }
 
-/// The height of each member's rows, one below the other.
+/// The y coordinate of each member's first line, followed by the total height.
 fn tops(members: &[MemberRow]) -> Vec<f64> {
     let height = |row: &MemberRow| row.lines.len().max(1) as f64 * LINE + BETWEEN;
     let mut top = 4.0;
@@ -172,13 +171,13 @@ fn bars(ui: &Ui, lived: &Lived, axis: &Axis, began: Micros, is_first: bool) -> H
     }
 }
 
-/// How many lines a member had at an instant, at least one.
+/// How many lines the member had at time `at`; at least one.
 fn had(row: &MemberRow, at: Micros) -> f64 {
     let began = |line: &&Line| line.stretches.first().is_some_and(|first| first.from <= at);
     row.lines.iter().filter(began).count().max(1) as f64
 }
 
-/// A line from the bar that ends to the one that begins, with a dot at its end.
+/// Draws a partition handover: a line from the old owner's bar to the new owner's, ending in a dot.
 fn handed(x: f64, from: f64, to: f64) -> Html {
     let (from, to) = if from < to { (from + BAR, to + BAR / 2.0) } else { (from, to + BAR / 2.0) };
     html! {
@@ -247,7 +246,7 @@ fn member(ui: &Ui, row: &MemberRow, lived: &Lived, axis: &Axis, top: f64, (is_fi
     }
 }
 
-/// Whether the line above says the same: partitions that wait together need to say it once.
+/// Whether the line above has an identical unread interval. Partitions that wait together are labelled only once.
 fn is_told(row: &MemberRow, at: usize, stretch: &Stretch) -> bool {
     let above = at.checked_sub(1).and_then(|above| row.lines.get(above));
     let same = |one: &Stretch| (one.from, one.to, &one.bar) == (stretch.from, stretch.to, &stretch.bar);
@@ -257,7 +256,7 @@ fn is_told(row: &MemberRow, at: usize, stretch: &Stretch) -> bool {
 fn drawn(ui: &Ui, row: &MemberRow, line: &Line, stretch: &Stretch, axis: &Axis, y: f64, (is_first, is_told): (bool, bool)) -> Html {
     let (x, to) = (axis.x(stretch.from), axis.x(stretch.to));
     let wide = (to - x).max(1.5);
-    // A member's hexagon stands where it joined.
+    // Leave room for the hexagon that marks where the member joined.
     let inset = if row.joined.is_some_and(|at| (axis.x(at) - x).abs() < 6.0) { 9.0 } else { 4.0 };
     let names = named(&line.partitions);
     let (class, text) = match &stretch.bar {
@@ -296,7 +295,7 @@ fn drawn(ui: &Ui, row: &MemberRow, line: &Line, stretch: &Stretch, axis: &Axis, 
     }
 }
 
-/// Partitions as they stand in a bar: numbers of one topic, or the names.
+/// The label of a bar: partition numbers if all belong to one topic, otherwise full names.
 fn named(partitions: &[TopicPartition]) -> String {
     let is_one_topic = partitions.windows(2).all(|pair| pair[0].topic == pair[1].topic);
     if is_one_topic { number_runs(partitions.iter().map(|one| one.partition), usize::MAX) } else { list(partitions) }

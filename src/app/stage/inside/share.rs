@@ -1,4 +1,4 @@
-//! The inside of a share group: each record is with one member at a time, in that member's row.
+//! The inside view of a share group. A record is acquired by one member at a time, and is drawn in that member's row.
 
 use super::pieces::{Bar, StepRow, foot, grid, steps, tab_index};
 use crate::app::act::{Act, ConfigOf, Selected};
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// The states of the legend.
+/// The record states listed in the legend.
 const STATES: [Option<RecordState>; 5] =
     [None, Some(RecordState::Available), Some(RecordState::Acquired), Some(RecordState::Acknowledged), Some(RecordState::Archived)];
 
@@ -48,7 +48,7 @@ pub(super) fn inside(ui: &Ui, view: &ShareInside) -> Html {
     }
 }
 
-/// The members that accept by polling.
+/// The names of the members that use implicit acknowledgement, where the next poll accepts the records.
 fn implicit(view: &ShareInside) -> impl Iterator<Item = &Rc<str>> {
     let names = view.partitions.iter().flat_map(|one| &one.members).filter(|member| !member.explicit).map(|member| &member.name);
     names.collect::<BTreeSet<_>>().into_iter()
@@ -67,7 +67,7 @@ fn answer_by_hand(ui: &Ui, name: &Rc<str>) -> Html {
 }
 
 fn partition(ui: &Ui, view: &ShareInside, one: &Partition) -> Html {
-    // With several partitions, rows without a record would only push the others out of sight.
+    // With several partitions, hide members that hold no record: their rows would push the others off screen.
     let is_alone = view.partitions.len() == 1;
     let shown = one.members.iter().filter(|member| is_alone || !member.holds.is_empty());
     let rows = html! {
@@ -95,7 +95,7 @@ fn partition(ui: &Ui, view: &ShareInside, one: &Partition) -> Html {
     }
 }
 
-/// A record with its deliveries under it.
+/// A record's cell, with its delivery count below the offset.
 fn record(ui: &Ui, view: &ShareInside, of: &Partition, cell: &Cell) -> Html {
     let is_picked = view.story.as_ref().is_some_and(|story| story.partition == of.partition && story.offset == cell.at.offset);
     let sign = match cell.state {
@@ -126,7 +126,7 @@ fn record(ui: &Ui, view: &ShareInside, of: &Partition, cell: &Cell) -> Html {
     }
 }
 
-/// What a member holds, with the time left on its locks.
+/// A member's row: the records it has acquired, with the time left on each lock.
 fn member(ui: &Ui, view: &ShareInside, of: &Partition, member: &Member) -> Html {
     let column = |offset: i64| of.cells.partition_point(|cell| cell.at.offset < offset);
     let (mut cells, mut at) = (Vec::new(), 0);
@@ -173,7 +173,7 @@ fn dead_letters(ui: &Ui, of: &Partition, topic: &Rc<str>) -> Html {
     }
 }
 
-/// One record, delivery by delivery, and what its holder can say now.
+/// The deliveries of one record, and the acknowledgements that its current holder can send.
 fn why_again(ui: &Ui, view: &ShareInside, story: &Story) -> Html {
     let now = story.now;
     let title = ui.say(if story.deliveries.len() < 2 { Word::Deliveries } else { Word::WhyAgain });
@@ -186,7 +186,7 @@ fn why_again(ui: &Ui, view: &ShareInside, story: &Story) -> Html {
             heads.push((at, end));
         }
     }
-    // A record can be handed on in the instant in which it comes back.
+    // A record can be redelivered in the same instant in which it becomes available again.
     heads.dedup_by(|later, earlier| {
         later.0 == earlier.0 && {
             std::mem::swap(later, earlier);
@@ -231,7 +231,7 @@ fn had_it(ui: &Ui, story: &Story, name: Option<&Rc<str>>) -> StepRow {
     }
 }
 
-/// What can be said of the record now.
+/// Buttons that acknowledge the record, if its holder uses explicit acknowledgement.
 fn answers(ui: &Ui, story: &Story) -> Html {
     let Some(holder) = story.holder.as_ref().filter(|holder| holder.explicit) else { return Html::default() };
     let answer = |word: Word, why: Word, key: &'static str, answer: Acknowledgement| {

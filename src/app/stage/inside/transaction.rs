@@ -1,4 +1,4 @@
-//! The inside of a partition as transactions see it: they stand above the log and readers below it, each offset in its column.
+//! The transaction view of a partition: transactions above the log, consumers below it, and one column per offset.
 
 use super::pieces::{Bar, StepRow, foot, grid, steps, tab_index};
 use crate::app::act::{Act, Selected};
@@ -34,7 +34,7 @@ pub(super) fn inside(ui: &Ui, view: &TransactionInside) -> Html {
     }
 }
 
-/// The lines that stand before an offset.
+/// The CSS classes that mark the high watermark, the last stable offset and the range between them in an offset's column.
 fn edge(view: &TransactionInside, offset: i64) -> Classes {
     let is_hidden = (view.last_stable_offset..view.high_watermark).contains(&offset);
     classes!(
@@ -87,14 +87,14 @@ fn record(ui: &Ui, view: &TransactionInside, cell: &Cell) -> Html {
     }
 }
 
-/// The transactions of one id: bars over their offsets.
+/// The row of one transactional ID: each transaction is a bar over its offsets.
 fn transactions(ui: &Ui, view: &TransactionInside, row: &Row) -> Html {
     let column = |offset: i64| view.cells.partition_point(|cell| cell.at.offset < offset);
     let (mut cells, mut at) = (Vec::new(), 0);
     let gap = |from: usize, to: usize| html! { if to > from { <td colspan={(to - from).to_string()}></td> } };
     for one in &row.transactions {
         let (from, to) = (column(one.first_offset).max(at), column(one.last_offset + 1));
-        // An open one may get more.
+        // An open transaction may still get more records, so its bar extends past the log end.
         let to = if one.state == State::Open { view.cells.len() + 1 } else { to };
         if to > from {
             cells.push(gap(at, from));
@@ -125,14 +125,14 @@ fn transaction(ui: &Ui, one: &Transaction, columns: usize) -> Html {
     let word = say::transaction_state(ui.lang, one.state);
     let text = match columns {
         0..3 => sign,
-        // What follows the colon needs more room.
+        // The text after the colon only fits in a wider bar.
         3..6 => word.split(':').next().unwrap_or(word),
         _ => word,
     };
     html! { <span class={classes!("steps-bar", class)} title={word}>{ text }</span> }
 }
 
-/// What a consumer has read, and what it can't see.
+/// A consumer's row: the records it has read, and those it cannot see yet.
 fn reader(ui: &Ui, view: &TransactionInside, reader: &Reader) -> Html {
     let next = reader.next.unwrap_or(view.end_offset);
     let seen = |cell: &Cell| {
@@ -157,9 +157,9 @@ fn reader(ui: &Ui, view: &TransactionInside, reader: &Reader) -> Html {
     }
 }
 
-/// What the lines are called.
+/// The row of labels for the last stable offset, the high watermark and the log end offset.
 fn marks(view: &TransactionInside) -> Html {
-    // Where it is before everything in sight, its name stands at the edge.
+    // The label of an offset before the first visible cell is drawn at the left edge.
     let first = view.cells.first().map_or(0, |cell| cell.at.offset);
     let mark = |offset: i64| {
         let marks = [

@@ -1,4 +1,4 @@
-//! The frame of an opened thing: the way back, its name, its tabs, and the inside itself.
+//! The frame around an inside view: the back button, the title, the tabs and the body.
 
 use super::Body;
 use super::{members, producer, rebalance, share, transaction};
@@ -23,7 +23,6 @@ impl Default for OpenedView {
     }
 }
 
-/// The tab's name.
 fn word(tab: Inside) -> Word {
     match tab {
         Inside::Batches => Word::Batches,
@@ -47,11 +46,11 @@ fn body(ui: &Ui, body: &Body) -> Html {
 
 #[function_component]
 pub(super) fn Opened(ViewProps { ui, view }: &ViewProps<OpenedView>) -> Html {
-    // The scene is gone, and with it whatever had the focus there.
+    // The scene has been removed, including the focused element, so focus the back button.
     let back = use_node_ref();
     let way = back.clone();
     use_effect_with((view.kind, view.name.clone()), move |_| focus(&way));
-    // Radio buttons of one name belong together, wherever they stand.
+    // Radio buttons with the same name form one group across the whole document, so the name must be unique.
     let group = use_memo((), |()| js_sys::Math::random().to_string());
     let name = format!("{} {}", ui.say(view.kind), view.name);
     html! {

@@ -1,4 +1,4 @@
-//! The run and its twin side by side, in the scene's place: two racks and one playhead. Only what differs has colour.
+//! Shows a run and its twin side by side in place of the scene, with one playhead. Only the differences are coloured.
 
 pub(crate) mod side;
 mod view;
@@ -27,14 +27,14 @@ use std::rc::Rc;
 use view::{Racks, RacksView};
 use yew::{Callback, Html, html};
 
-/// How many steps of the twin, or facts of both, are done between two looks at the clock.
+/// How many twin steps, or facts to compare, are processed between two checks of the clock.
 const PORTION: usize = 500;
-/// While time runs, both are compared at most this often, in real microseconds.
+/// During playback, the minimum time between two comparisons, in wall-clock microseconds.
 const COMPARE_EVERY: i64 = 1_000_000;
-/// Two racks need windows of this width, in CSS pixels.
+/// In narrower windows the two runs are stacked. In CSS pixels.
 const SIDE_BY_SIDE: f64 = 1_000.0;
 
-/// A difference in words.
+/// A difference between the two runs, as text.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct DifferenceView {
     pub(crate) at: Micros,
@@ -43,44 +43,46 @@ pub(crate) struct DifferenceView {
     pub(crate) because: Rich,
 }
 
-/// What the rail says about both runs.
+/// The view model of the side panel that compares the two runs.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ComparisonView {
-    /// What was changed, as it is typed.
+    /// The twin's change, in the syntax of the console.
     pub(crate) change: String,
-    /// Why the run can't be repeated like this.
+    /// Why the run cannot be repeated with this change.
     pub(crate) stopped: Option<Rich>,
     pub(crate) outcomes: Option<[Outcome; 2]>,
     pub(crate) first: Option<DifferenceView>,
-    /// Why only one of them lost a record, if that is known and comes later.
+    /// The difference that explains why only one run lost a record, if it is known and is not the first difference.
     pub(crate) led_to: Option<DifferenceView>,
-    /// How many differences there are, and how many of them lie behind the playhead.
+    /// The total number of differences.
     pub(crate) count: usize,
+    /// The number of differences at or before the playhead.
     pub(crate) passed: usize,
-    /// The instant of the next one.
+    /// The time of the next difference.
     pub(crate) next: Option<Micros>,
 }
 
 pub(crate) struct RacksState {
     pair: Option<Pair>,
-    /// That of the run, and that of its twin.
+    /// The scenes of the run and of its twin.
     scenes: [Scene; 2],
-    /// How long ago both were compared, in real microseconds.
+    /// The time since the last comparison, in wall-clock microseconds.
     since: i64,
-    /// The differences that were put into words, by their indexes, and what they belong to.
+    /// A cache of the differences that have been converted to text, by index.
     told: BTreeMap<usize, DifferenceView>,
+    /// The language and the comparison for which `descriptions` is valid.
     told_of: (Lang, Option<Rc<Comparison>>),
     sides: [Rc<SideView>; 2],
-    /// Where the selected thing was selected: that run answers.
+    /// The side on which the selection was made. The selection panel reads that run.
     asked: Side,
-    /// Takes what a person asks for in the twin's rack.
+    /// Receives the user's actions in the twin's scene.
     on_twin: Callback<Act>,
     view: Rc<RacksView>,
     pub(crate) comparison: Rc<ComparisonView>,
 }
 
 impl RacksState {
-    /// `on_size` hears the size of a rack in CSS pixels, and `on` what a person asks for.
+    /// `on_size` receives the size of one scene in CSS pixels, and `on` receives the user's actions.
     pub(crate) fn new(on_size: &Callback<(f64, f64)>, on: &Callback<Act>) -> RacksState {
         let in_twin = |act| match act {
             Act::Select(Some(thing)) | Act::OpenInside(Some(thing)) => Act::SelectInTwin(thing),
@@ -101,7 +103,7 @@ impl RacksState {
         }
     }
 
-    /// Shows the run beside itself with one thing changed, or alone again.
+    /// Opens a comparison with a twin that has `change` applied. `None` closes the comparison.
     pub(crate) fn open(&mut self, run: &Lab, change: Option<Change>) {
         self.asked = Side::A;
         if self.change() != change.as_ref() {
@@ -114,28 +116,28 @@ impl RacksState {
         self.pair.as_ref().map(|pair| &pair.twin.change)
     }
 
-    /// Whether two racks stand in the scene's place.
+    /// Whether the two runs are shown in place of the scene.
     pub(crate) fn is_open(&self) -> bool {
         self.pair.as_ref().is_some_and(|pair| pair.twin.stopped.is_none())
     }
 
-    /// Lets one of both runs answer for what is selected.
+    /// Sets the run that the selection refers to.
     pub(crate) fn ask(&mut self, side: Side) {
         self.asked = side;
     }
 
-    /// Which of both runs answers for what is selected.
+    /// The side that the selection refers to, if a comparison is open.
     pub(crate) fn asked(&self) -> Option<&Rc<SideView>> {
         self.is_open().then(|| &self.sides[self.asked as usize])
     }
 
-    /// The twin and its picture, if it is the one that answers.
+    /// The twin and its cluster view, if the selection refers to the twin.
     pub(crate) fn asked_twin(&self) -> Option<(&Lab, &Rc<ClusterView>)> {
         let pair = self.pair.as_ref().filter(|_| self.is_open() && self.asked == Side::B)?;
         Some((&pair.twin.lab, &self.scenes[1].view))
     }
 
-    /// For the panel of what is selected: what it leads to is of the same run.
+    /// The `Ui` for the selection panel, so that links in the panel select items in the same run.
     pub(crate) fn asked_ui(&self, ui: &Ui) -> Ui {
         if self.asked_twin().is_some() { self.twin_ui(ui) } else { ui.clone() }
     }
@@ -144,23 +146,23 @@ impl RacksState {
         Ui { on: self.on_twin.clone(), ..ui.clone() }
     }
 
-    /// The twin, to go on with it alone.
+    /// Closes the comparison and returns the twin, so that it can continue on its own.
     pub(crate) fn take_twin(&mut self) -> Option<Twin> {
         self.pair.take().map(|pair| pair.twin)
     }
 
-    /// The sentence under the racks, for the live region.
+    /// The caption under the two scenes, for the ARIA live region.
     pub(crate) fn said(&self) -> String {
         let (headline, because) = &self.view.said;
         format!("{} {}", headline.text(), because.text())
     }
 
-    /// Both runs as far as they were compared.
+    /// The twin and the comparison computed so far.
     pub(crate) fn pair(&self) -> Option<&Pair> {
         self.pair.as_ref()
     }
 
-    /// Takes the size of a rack; false when nothing changed.
+    /// Sets the size of each scene. Returns false if the size is unchanged.
     pub(crate) fn resize(&mut self, size: (f64, f64)) -> bool {
         let [a, b] = &mut self.scenes;
         a.resize(size) | b.resize(size)
@@ -174,7 +176,7 @@ impl RacksState {
         self.scenes.iter_mut().for_each(Scene::rendered);
     }
 
-    /// Lets the twin follow the run for a frame, and compares both; true if there was something left to do.
+    /// Advances the twin towards the playhead for one frame and compares the runs. Returns true if there was work to do.
     pub(crate) fn advance(&mut self, player: &Player, real: i64) -> bool {
         let Some(pair) = &mut self.pair else { return false };
         self.since += real;
@@ -191,19 +193,19 @@ impl RacksState {
         was_busy
     }
 
-    /// `window` is its width in CSS pixels.
+    /// Updates both scenes and the comparison text. `window` is the window width in CSS pixels.
     pub(crate) fn refresh(&mut self, lang: Lang, player: &Player, selected: Option<&Selected>, window: f64) {
         let Some(pair) = &mut self.pair else { return };
         let run = &player.lab;
         if pair.twin.lab.now() != run.now() {
-            // What it has lived before is there at once.
+            // If the twin has already simulated this instant, it gets there immediately.
             pair.follow(run, PORTION);
         }
         self.draw(lang, run, selected, window >= SIDE_BY_SIDE);
         self.tell(lang, run, window >= SIDE_BY_SIDE);
     }
 
-    /// Reads what both racks show. Nothing is compared before the twin is where the run is.
+    /// Updates the view models of both scenes. Differences are only marked once the twin has caught up with the run.
     fn draw(&mut self, lang: Lang, run: &Lab, selected: Option<&Selected>, is_side_by_side: bool) {
         let Some(pair) = &self.pair else { return };
         let runs = [run, &pair.twin.lab];
@@ -233,7 +235,7 @@ impl RacksState {
         }
     }
 
-    /// Puts the comparison into words.
+    /// Updates the caption and the comparison panel's text.
     fn tell(&mut self, lang: Lang, run: &Lab, is_side_by_side: bool) {
         let Some(pair) = &self.pair else { return };
         let (runs, now) = ([run, &pair.twin.lab], run.now());
@@ -271,16 +273,16 @@ impl RacksState {
         set_if_changed(&mut self.comparison, comparison);
     }
 
-    /// Paints what moves on both.
+    /// Paints the animations on both canvases.
     pub(crate) fn paint(&mut self, run: &Lab, options: &PaintOptions) {
         let Some(pair) = &self.pair else { return };
         for ((scene, run), side) in self.scenes.iter_mut().zip([run, &pair.twin.lab]).zip([Side::A, Side::B]) {
-            // The other run may have another message by that number.
+            // In the other run, the same ID may belong to a different message.
             scene.paint(run, &PaintOptions { selected: options.selected.filter(|_| side == self.asked), ..*options });
         }
     }
 
-    /// What stands in the scene's place, if a comparison is open.
+    /// Renders the two runs in place of the scene, if a comparison is open.
     pub(crate) fn view(&self, ui: &Ui, selected: &Option<Selected>) -> Option<Html> {
         let uis = [ui.clone(), self.twin_ui(ui)];
         let racks = || self.scenes.iter().zip(&self.sides).zip(&uis);
@@ -289,7 +291,8 @@ impl RacksState {
     }
 }
 
-/// A difference in words. Its reason is known once the playhead has come to it.
+/// Describes a difference. Its cause is only known once the runs have reached it, so for a future difference copies of the runs are
+/// advanced.
 fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> DifferenceView {
     let at = difference.entry.at;
     let (headline, because) = if runs[0].now() >= at {
@@ -302,7 +305,7 @@ fn told(lang: Lang, runs: [&Lab; 2], difference: &Difference) -> DifferenceView 
     DifferenceView { at, clock: clock_at(at), headline, because }
 }
 
-/// The partition that is shown where there is room for a single one: the selected one, or the last that differs.
+/// The partition to show when only one fits: the selected partition, or the one that differed most recently.
 fn partition(selected: Option<&Selected>, differences: &[Difference]) -> Option<TopicPartition> {
     if let Some(Selected::Partition(partition) | Selected::Record(partition, _)) = selected {
         return Some(partition.clone());

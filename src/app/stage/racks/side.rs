@@ -1,4 +1,4 @@
-//! One of two racks: which run it shows, the brokers by partitions, and a line for each client.
+//! One side of the comparison: its title, the grid of brokers and partitions, and one line per client.
 
 use crate::app::act::Selected;
 use crate::app::stage::hit::Hit;
@@ -18,16 +18,16 @@ use kafka_playground::text::{Kind, Rich, Word};
 use std::rc::Rc;
 use yew::prelude::*;
 
-/// Which run a rack shows, and what is different there.
+/// Which run a side shows, and how it differs from the other run.
 #[derive(Debug, PartialEq)]
 pub(crate) struct SideView {
     pub(crate) side: Side,
-    /// What tells it from the other.
+    /// The setting that distinguishes this run from the other.
     pub(crate) title: Rich,
     pub(super) differs: Rc<Difference>,
 }
 
-/// The rack's accessible name.
+/// The side's accessible name.
 pub(in crate::app::stage) fn side_name(SideView { side, title, .. }: &SideView) -> String {
     format!("{}: {}", letter_of(*side), title.text())
 }
@@ -63,7 +63,7 @@ pub(in crate::app::stage) fn side_of(props: &StageProps, side: &SideView, tab_st
     }
 }
 
-/// What became of a producer's last records.
+/// A producer's line, with the outcomes of its latest records.
 fn producer_line(ui: &Ui, view: &ProducerView, at: Rect, is_selected: bool, differs: &Difference) -> Html {
     let (thing, hit) = (Selected::Producer(view.node), Hit::Producer(view.node));
     line(
@@ -75,7 +75,7 @@ fn producer_line(ui: &Ui, view: &ProducerView, at: Rect, is_selected: bool, diff
     )
 }
 
-/// Where a consumer reads on.
+/// A consumer's line, with its position in each partition.
 fn consumer_line(ui: &Ui, view: &ConsumerView, at: Rect, is_selected: bool, differs: &Difference) -> Html {
     let next = html! {
         <>

@@ -1,4 +1,4 @@
-//! Both racks with the sentence under them.
+//! Renders the two sides of a comparison and the caption below them.
 
 use super::side::SideView;
 use crate::app::act::Selected;
@@ -11,9 +11,9 @@ use yew::prelude::*;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct RacksView {
-    /// Otherwise one stands above the other.
+    /// If false, the two runs are stacked vertically.
     pub(super) is_side_by_side: bool,
-    /// The latest difference with its reason.
+    /// The caption: the latest difference and its cause.
     pub(super) said: (Rich, Rich),
 }
 

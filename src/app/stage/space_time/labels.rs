@@ -1,4 +1,4 @@
-//! The words in the diagram: beside the moments of the chain, where messages were ignored, and at the bars of leaders. They stand where there is room.
+//! Places the diagram's labels (causal chain steps, ignored messages and leader bars) so that they do not overlap.
 
 use super::view::{DiagramProps, Plane, ends, spots};
 use kafka_playground::scene::measure::{Face, fitted, lines, width};
@@ -7,11 +7,11 @@ use kafka_playground::scene::space_time::Line;
 use kafka_playground::text::space_time as say;
 use yew::prelude::*;
 
-/// How far from its moment a label may stand on phones, in CSS pixels.
+/// On phones, a label is dropped if it would be farther than this from its event.
 const FARTHEST: f64 = 40.0;
 
 struct Label {
-    /// Where it belongs on the timeline's axis.
+    /// The label's position on the timeline's axis.
     at: f64,
     lane: usize,
     text: String,
@@ -41,10 +41,11 @@ pub(super) fn labels(props: &DiagramProps, plane: Plane) -> Html {
     labels.filter_map(|label| between(&label, plane, &mut taken)).collect()
 }
 
-/// What is taken: a row or a column, from where and to where, in CSS pixels.
+/// The space used by labels placed so far, as (row or column index, start, end) in CSS pixels.
 type Taken = Vec<(usize, f64, f64)>;
 
-/// In one of two rows below its lane. It ends before `right`, where the diagram does.
+/// Places a label in one of the two rows below its lane, ending before the diagram's edge at `right`. Returns `None` if neither row has
+/// space.
 fn below(label: &Label, plane: Plane, right: f64, taken: &mut Taken) -> Option<Html> {
     let (moment, room) = (plane.pixels(label.at), width(&label.text, Face::Sans, 11.0) + 8.0);
     let from = moment.min(right - room).max(0.0);
@@ -56,12 +57,12 @@ fn below(label: &Label, plane: Plane, right: f64, taken: &mut Taken) -> Option<H
     Some(plane.at(label.at, label.lane as f64, html! { <text class="text-11" x={n(from - moment + 2.0)} {y}>{ &label.text }</text> }))
 }
 
-/// The column beside a lane: after it, or before the last one.
+/// The index of the column for a lane's labels: the one after the lane, or the one before it for the last lane.
 fn column(lane: usize, plane: Plane) -> usize {
     lane.min(plane.lanes.saturating_sub(2))
 }
 
-/// On phones: in the column beside its lane, in several lines.
+/// On phones, places a label in the column beside its lane, wrapped into several lines.
 fn between(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
     const LINE: f64 = 12.0;
     let column = column(label.lane, plane);
@@ -84,9 +85,9 @@ fn between(label: &Label, plane: Plane, taken: &mut Taken) -> Option<Html> {
     Some(plane.at(label.at, label.lane as f64, lines.into_iter().enumerate().map(line).collect()))
 }
 
-/// Where the label of a leader begins: with its bar, or after the numbered lines that would strike it through.
+/// The x coordinate of a leader's label: the start of its bar, moved right past any causal chain lines that would cross the label.
 pub(super) fn clear_of_lines(props: &DiagramProps, plane: Plane, lane: usize, from: f64, room: f64) -> f64 {
-    // The label is as high as a fourth of what lies between two lanes.
+    // The label's height is a quarter of the distance between two lanes.
     let band = [lane as f64 - 0.25, lane as f64];
     let crossing = |line: &Line| {
         let [start, end] = ends(&props.axis, line);

@@ -1,4 +1,5 @@
-//! The run as a space-time diagram in the scene's place: lanes of nodes, and messages as lines between them. The timeline below has the same axis.
+//! Shows the run as a space-time diagram in place of the scene: one lane per node, and messages as lines between lanes. It shares its axis
+//! with the timeline below.
 
 mod labels;
 mod view;
@@ -21,37 +22,38 @@ use std::rc::Rc;
 use view::Diagram;
 use yew::{Html, classes, html};
 
-/// Where the timeline's track begins in a window that is no phone's, and what is left free at the right, in CSS pixels.
+/// Where the timeline's track begins, except in the narrow (phone) layout.
 const LEFT: f64 = 92.0;
 const RIGHT: f64 = 24.0;
 
-/// What the diagram shows, with its words.
+/// The diagram's view model, including its text.
 #[derive(Debug, Default, PartialEq)]
 struct Shown {
     run: SpaceTime,
     partition: Option<TopicPartition>,
-    /// What each lane selects.
+    /// For each lane, the item that a click on its name selects.
     things: Vec<Selected>,
-    /// What stands beside each moment.
+    /// The label beside each step of the causal chain.
     beside: Vec<Option<Rich>>,
 }
 
 #[derive(Default)]
 pub(crate) struct SpaceTimeState {
     stretches: Vec<(Micros, Micros)>,
-    /// The lanes that stay.
+    /// The nodes whose lanes are kept when the diagram is rebuilt.
     nodes: Vec<NodeId>,
     partition: Option<TopicPartition>,
     chain: Rc<Vec<Line>>,
     lang: Lang,
-    /// How far the facts and the run were read.
+    /// The position up to which the facts have been read.
     cursor: Cursor,
     end_at: Micros,
     shown: Rc<Shown>,
 }
 
 impl SpaceTimeState {
-    /// Reads the run again if the chain is another one, or if something happened that the diagram shows. Nothing after `end_at` is shown.
+    /// Rebuilds the diagram if the causal chain changed or if something that the diagram shows has happened. Nothing after `end_at` is
+    /// shown.
     pub(crate) fn refresh(
         &mut self,
         lang: Lang,
@@ -65,7 +67,7 @@ impl SpaceTimeState {
         if !is_same && !chain.is_empty() {
             let is_message = matches!(selected, Some(Selected::Message(_)));
             let instants = moments.iter().map(|moment| moment.at).chain(is_message.then(|| lab.now()));
-            // Whoever clicks a message in the diagram wants to find it, and everything else, where it was.
+            // Keep the time ranges and lanes when the user clicks a message in the diagram, so that nothing moves.
             let is_shown = |at: Micros| self.stretches.iter().any(|(from, to)| (*from..=*to).contains(&at));
             if !is_message || !instants.clone().all(is_shown) {
                 self.stretches = stretches(instants.collect());
@@ -78,7 +80,7 @@ impl SpaceTimeState {
         if self.stretches.is_empty() {
             self.stretches = stretches(vec![end_at]);
         }
-        // The diagram grows until its last stretch is over, and the last message on its way has arrived.
+        // The diagram grows until its last time range has ended and the last message in flight has arrived.
         let flying = self.shown.run.lines.iter().filter(|line| line.way == Way::Flying).map(|line| line.arrives_at);
         let grows_until = flying.chain(self.stretches.last().map(|(_, to)| *to)).max().unwrap_or(end_at);
         let is_grown = self.end_at.min(grows_until) == end_at.min(grows_until);
@@ -96,13 +98,13 @@ impl SpaceTimeState {
         set_if_changed(&mut self.shown, Shown { run, partition: self.partition.clone(), things, beside });
     }
 
-    /// What the timeline shows too, in a window of this width; `stage` is the stage's.
+    /// The time ranges that the timeline magnifies to match the diagram. `window` and `stage` are widths in CSS pixels.
     pub(crate) fn close_up(&self, window: f64, stage: f64) -> CloseUp {
         let share = if Fold::of_window(window) == Fold::Narrow { 0.96 } else { (stage - LEFT - RIGHT) / (window - LEFT - 20.0) };
         CloseUp { stretches: self.stretches.clone(), width: (share.clamp(0.2, 0.96) * f64::from(WIDTH)) as u32 }
     }
 
-    /// The sentence about a record that came too late.
+    /// The caption about a record that arrived too late, once the playhead has reached it.
     pub(crate) fn too_late(&self, lab: &Lab) -> Option<(Rich, Rich)> {
         self.shown
             .run
@@ -139,7 +141,7 @@ impl SpaceTimeState {
     }
 }
 
-/// What a click on a lane's name selects.
+/// The item that a click on a lane's name selects.
 fn thing(cluster: &ClusterView, node: NodeId) -> Selected {
     if cluster.broker(node.0).is_some() {
         Selected::Broker(node.0)
@@ -154,7 +156,7 @@ fn thing(cluster: &ClusterView, node: NodeId) -> Selected {
     }
 }
 
-/// Switches between the two ways to see a run.
+/// The toggle between the cluster view and the space-time diagram.
 pub(crate) fn switch(ui: &Ui, now: MainView) -> Html {
     let choice = |word: Word, main: MainView| {
         let is_on = now == main;

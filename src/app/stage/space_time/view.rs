@@ -1,5 +1,5 @@
-//! Draws the diagram. In a wide window lanes lie one below the other, and time has the timeline's own scale; on phones lanes stand side by side, and
-//! time runs down.
+//! Renders the space-time diagram. In a wide window, lanes are horizontal and time uses the timeline's scale. On phones, lanes are vertical
+//! and time runs downwards.
 
 use super::labels::{clear_of_lines, labels};
 use super::{LEFT, Shown};
@@ -20,7 +20,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
 use yew::prelude::*;
 
-/// Where something stands on the timeline's axis.
+/// A position on the timeline's axis.
 type X = u32;
 
 #[derive(Clone, PartialEq, Properties)]
@@ -33,9 +33,9 @@ pub(super) struct DiagramProps {
     /// The timeline's width in CSS pixels.
     pub(super) track: u32,
     pub(super) head: X,
-    /// Where the run ends.
+    /// The position of the end of the run.
     pub(super) end: X,
-    /// The message that is selected.
+    /// The ID of the selected message.
     pub(super) message: Option<u64>,
     pub(super) is_down: bool,
 }
@@ -44,7 +44,7 @@ pub(super) struct DiagramProps {
 pub(super) fn Diagram(props: &DiagramProps) -> Html {
     let DiagramProps { ui, shown, head, end, .. } = props;
     let plane = Plane::of(props);
-    // Only this moves while the diagram stays the same.
+    // Hide the playhead position from `Lanes`, so that it is not re-rendered when only the playhead moves.
     let still = DiagramProps { head: 0, ..props.clone() };
     let leads = shown.partition.as_ref().map(|partition| say::leader_of(ui.lang, partition));
     html! {
@@ -64,11 +64,11 @@ pub(super) fn Diagram(props: &DiagramProps) -> Html {
     }
 }
 
-/// The diagram on phones, at its smallest, in CSS pixels.
+/// The minimum size of the diagram on phones, in CSS pixels.
 const NARROWEST: f64 = 360.0;
 const LOWEST: f64 = 400.0;
 
-/// Where instants and lanes are drawn.
+/// Maps axis positions and lanes to SVG coordinates, for either orientation.
 #[derive(Clone, Copy)]
 pub(super) struct Plane {
     pub(super) is_down: bool,
@@ -81,13 +81,14 @@ impl Plane {
         Plane { is_down: props.is_down, lanes: props.shown.run.lanes.len().max(1), track: props.track }
     }
 
-    /// An instant in CSS pixels, as on the timeline. On phones it is as in the lowest diagram: a higher one has more room.
+    /// Converts an axis position to CSS pixels, matching the timeline. On phones this assumes the minimum height; a taller diagram only has
+    /// more space.
     pub(super) fn pixels(self, at: f64) -> f64 {
         let (start, length) = if self.is_down { (0.0, 0.9 * LOWEST) } else { (LEFT, f64::from(self.track)) };
         start + at * length / f64::from(WIDTH)
     }
 
-    /// From one lane to the next on the narrowest phone, in CSS pixels.
+    /// The distance between two lanes at the minimum width, in CSS pixels.
     pub(super) fn column(self) -> f64 {
         NARROWEST / self.lanes as f64
     }
@@ -105,7 +106,7 @@ impl Plane {
         if self.is_down { (self.across(lane), self.along(at)) } else { (self.along(at), self.across(lane)) }
     }
 
-    /// Something drawn around a point.
+    /// Draws `drawn` with its origin at the given axis position and lane.
     pub(super) fn at(self, at: f64, lane: f64, drawn: Html) -> Html {
         let (x, y) = self.point(at, lane);
         html! { <svg {x} {y} overflow="visible">{ drawn }</svg> }
@@ -116,7 +117,7 @@ impl Plane {
         html! { <line {class} {x1} {y1} {x2} {y2} marker-end={arrow} /> }
     }
 
-    /// A line across all lanes.
+    /// A line across all lanes at one instant.
     fn time(self, class: &'static str, at: X) -> Html {
         let at = self.along(f64::from(at));
         if self.is_down {
@@ -126,7 +127,7 @@ impl Plane {
         }
     }
 
-    /// A stretch of time across all lanes.
+    /// A rectangle that covers a time range across all lanes.
     fn block(self, class: &'static str, (from, to): (X, X)) -> Html {
         let (from, to) = (f64::from(from), f64::from(to));
         if self.is_down {
@@ -136,7 +137,7 @@ impl Plane {
         }
     }
 
-    /// A stretch of time on a lane.
+    /// A bar that covers a time range on one lane.
     fn bar(self, (from, to): (X, X), lane: usize) -> Html {
         self.line("space-time-leader", [from, to].map(|at| (f64::from(at), lane as f64)), None)
     }
@@ -144,16 +145,16 @@ impl Plane {
 
 enum LanesMsg {
     Key(KeyboardEvent),
-    /// Tab or a click came to this message.
+    /// The message with this index received focus, by Tab or by a click.
     Focus(usize),
 }
 
-/// Everything that stands while time runs.
+/// The static part of the diagram: everything that does not move with the playhead.
 struct Lanes {
     place: NodeRef,
-    /// The message that Tab reaches, and on which of its lanes arrow keys go on.
+    /// The keyboard position as (lane, message index). Tab reaches this message, and arrow keys continue along this lane.
     at: (usize, usize),
-    /// Whether that is to get the focus.
+    /// Whether the message at `cursor` should be focused after the next render.
     moves: bool,
 }
 
@@ -167,7 +168,7 @@ impl Component for Lanes {
 
     fn changed(&mut self, ctx: &Context<Self>, old: &Self::Properties) -> bool {
         if !Rc::ptr_eq(&old.shown, &ctx.props().shown) {
-            // The same message may have another place now.
+            // The same message may now have a different index.
             let id = old.shown.run.lines.get(self.at.1).map(|line| line.id);
             let lines = &ctx.props().shown.run.lines;
             let found = lines.iter().position(|line| Some(line.id) == id);
@@ -245,7 +246,7 @@ impl Component for Lanes {
                     }
                 }
                 { for lines().map(|(at, line)| self.line(ctx, plane, at, line)) }
-                // What has colour lies over the rest, and each message keeps its place and the focus.
+                // Highlighted messages are drawn again in a layer on top, so that each message's button keeps its DOM position and focus.
                 <g class="space-time-over" aria-hidden="true">
                     { for lines().filter(|(_, line)| has_colour(props, line)).map(|(_, line)| way(props, plane, line)) }
                     { labels(props, plane) }
@@ -263,7 +264,7 @@ impl Lanes {
         let label = say::message(ui.lang, line, names);
         let is_selected = *message == Some(line.id);
         let on = ui.on.clone();
-        // The playhead goes to where it is on its way: there, everything can be done to it.
+        // Move the playhead to the middle of the flight, where all actions on the message are available.
         let (id, middle) = (line.id, (line.sent_at + line.seen_at) / 2);
         let select = move || {
             on.emit(Act::Time(Time::At(middle)));
@@ -300,17 +301,17 @@ impl Lanes {
     }
 }
 
-/// Whether a message belongs to the chain, or is selected itself.
+/// Whether a message is part of the causal chain or is selected.
 fn has_colour(props: &DiagramProps, line: &Line) -> bool {
     line.is_cause || props.message == Some(line.id)
 }
 
-/// Where a message is at an instant.
+/// The (axis position, lane) of a message at time `at`.
 fn spot(axis: &Axis, line: &Line, at: Micros) -> (f64, f64) {
     (f64::from(axis.x(at)), line.place(at))
 }
 
-/// From when to when a message is drawn. One that was in flight before comes in at the edge.
+/// The time range over which a message is drawn. A message sent before the axis starts enters at the edge.
 fn times(axis: &Axis, line: &Line) -> [Micros; 2] {
     [line.sent_at.max(axis.at(0)), line.seen_at]
 }
@@ -319,7 +320,7 @@ pub(super) fn ends(axis: &Axis, line: &Line) -> [(f64, f64); 2] {
     times(axis, line).map(|at| spot(axis, line, at))
 }
 
-/// The way of a message. Time runs faster in a fold, so it has a bend at each edge of one.
+/// The straight segments of a message's line. The time scale changes in a fold, so the line bends at each edge of a fold.
 fn legs(props: &DiagramProps, line: &Line) -> Vec<[(f64, f64); 2]> {
     let [from, to] = times(&props.axis, line);
     let edges = props.folds.iter().flat_map(|fold| [fold.at.0, fold.at.1]).filter(|at| (from + 1..to).contains(at));
@@ -327,7 +328,7 @@ fn legs(props: &DiagramProps, line: &Line) -> Vec<[(f64, f64); 2]> {
     points.windows(2).map(|leg| [leg[0], leg[1]]).collect()
 }
 
-/// The line of a message, with an arrow where it was taken and a cross where it was not.
+/// Draws a message's line, ending in an arrow if the receiver processed the message, or in a cross if it was lost or ignored.
 fn way(props: &DiagramProps, plane: Plane, line: &Line) -> Html {
     let kind = if has_colour(props, line) { class(line.kind) } else { "pale" };
     let is_selected = props.message == Some(line.id);
@@ -345,7 +346,7 @@ fn way(props: &DiagramProps, plane: Plane, line: &Line) -> Html {
     }
 }
 
-/// Where Tab comes in: the last message of the chain, or else the first of all.
+/// The initial keyboard position: the last message of the causal chain, or else the first message.
 fn first(props: &DiagramProps) -> (usize, usize) {
     let lines = &props.shown.run.lines;
     let at = lines.iter().rposition(|line| line.is_cause).unwrap_or(0);
@@ -377,7 +378,7 @@ fn lane_line(plane: Plane, lane: usize) -> Html {
     }
 }
 
-/// A lane's name selects its node.
+/// A lane's name, as a button that selects its node.
 fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Html {
     let act = Act::Select(Some(thing.clone()));
     let by_key = act.clone();
@@ -385,7 +386,7 @@ fn name(ui: &Ui, plane: Plane, lane: usize, name: &str, thing: &Selected) -> Htm
     let room = if plane.is_down { plane.column() - 6.0 } else { LEFT - 12.0 };
     let (x, y, anchor) = if plane.is_down { (across, "5%".to_owned(), "middle") } else { ("12".to_owned(), across, "start") };
     let left = if plane.is_down { -room / 2.0 } else { 0.0 };
-    // What tells two nodes apart stands at the end of their names.
+    // Node names differ at the end, so split a long name at its last dash instead of truncating it.
     let parts = if width(name, Face::Strong, 12.0) > room { name.rsplit_once('-') } else { None };
     html! {
         <svg {x} {y} overflow="visible">
@@ -430,7 +431,7 @@ fn leader(props: &DiagramProps, plane: Plane, lane: usize, term: &Leadership) ->
     }
 }
 
-/// An instant of the ruler. In a wide window the timeline below says it, so there only a saved picture shows it here.
+/// The time label of a tick. In a wide window the timeline below already shows it, so it is only visible in an exported image.
 fn time(plane: Plane, x: X, at: Micros) -> Html {
     let (class, along) = (classes!("text-10", "dim", "num", (!plane.is_down).then_some("space-time-saved")), plane.along(f64::from(x)));
     let (x, y) = if plane.is_down { ("2".to_owned(), along) } else { (along, "5%".to_owned()) };
@@ -444,8 +445,8 @@ fn fold_length(ui: &Ui, plane: Plane, fold: &Interval) -> Html {
     html! { <svg {x} {y} overflow="visible"><text class="text-11 dim num" text-anchor={anchor}>{ words }</text></svg> }
 }
 
-/// Where the numbers of the chain stand: on the message that brought a moment about, else where it happened. Those that happened together stand
-/// in a row, moved by so many CSS pixels.
+/// The position of each step number of the causal chain, as (axis position, lane, offset in CSS pixels). A number is placed on the message
+/// that caused the step, or else where the step happened. The offset keeps simultaneous steps apart.
 pub(super) fn spots(run: &SpaceTime, plane: Plane, axis: &Axis) -> Vec<Option<(f64, f64, f64)>> {
     const PITCH: f64 = 17.0;
     let mut taken = vec![f64::MIN; plane.lanes];

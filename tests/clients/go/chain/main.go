@@ -1,5 +1,5 @@
-// Records pass through a chain of topics while consumers come and go, and while somebody kills brokers: each must arrive exactly once, and in
-// order by key.
+// Copies records through a chain of topics while consumers join and leave and xtask kills brokers. Each record must arrive exactly once,
+// and in order by key.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 
 const (
 	hops       = 2
-	members    = 5 // of each hop
+	members    = 5 // per hop
 	partitions = 6
 	keys       = 100
 	perSecond  = 2000
@@ -28,7 +28,7 @@ const (
 var (
 	ctx   = context.Background()
 	count = Get(strconv.Atoi(os.Args[2]))
-	// How often a member has joined, committed a transaction and had to abort one.
+	// Counts of members that joined, of committed transactions, and of aborted transactions.
 	joined, committed, aborted atomic.Int64
 )
 
@@ -40,11 +40,12 @@ func common() []kgo.Opt {
 	return []kgo.Opt{kgo.SeedBrokers(Bootstrap()), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted())}
 }
 
-// member copies records from topic to topic until its life ends. Whoever has its name next goes on.
+// member copies records from one topic to the next for the given lifetime. The next member with the same name continues the work.
 func member(name, from, to string, life time.Duration) {
 	session, err := kgo.NewGroupTransactSession(append(common(), kgo.ClientID(name), kgo.TransactionalID(name), kgo.ConsumerGroup(to),
 		kgo.ConsumeTopics(from), kgo.DefaultProduceTopic(to), kgo.TransactionTimeout(20*time.Second),
-		// Who leaves while the coordinator is dead is only missed after the session. Each new coordinator counts that anew, so it must be short.
+		// A member that leaves while the coordinator is down is removed only after its session times out. Each new coordinator restarts that
+		// timer, so the timeout must be short.
 		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(time.Second), kgo.RebalanceTimeout(6*time.Second))...)
 	Must(err)
 	defer session.Close()
@@ -54,7 +55,7 @@ func member(name, from, to string, life time.Duration) {
 	for living.Err() == nil {
 		fetches := session.PollRecords(living, 500)
 		if fetches.NumRecords() == 0 {
-			continue // A broker that has just died is an error here, and no reason to give up.
+			continue // Fetch errors from a broker that just died are retriable.
 		}
 		if session.Begin() != nil {
 			return
@@ -102,7 +103,7 @@ func main() {
 		}
 	}()
 
-	// The next value that each key must have.
+	// The next expected value for each key.
 	next := make([]int, keys)
 	for key := range next {
 		next[key] = key
@@ -129,7 +130,7 @@ func main() {
 			report()
 		}
 		if arrived == count && end.IsZero() {
-			end = time.Now().Add(3 * time.Second) // for what might arrive twice
+			end = time.Now().Add(3 * time.Second) // keep reading to detect duplicates
 		}
 	}
 	report()

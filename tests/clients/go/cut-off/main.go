@@ -1,4 +1,4 @@
-// Writes with acks=1 while somebody cuts off the partition's leader, and says which acknowledged records can't be read afterwards.
+// Produces with acks=1 while xtask cuts off the partition's leader, and prints the acknowledged records that can't be read afterwards.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// franz-go.
+// Tests the cluster with franz-go.
 package main
 
 import (
@@ -86,7 +86,7 @@ func topics() string {
 	return "created, extended and deleted"
 }
 
-// alter changes a configuration, and waits until the brokers have it.
+// alter changes a configuration, and waits until DescribeConfigs returns the new value.
 func alter(kind kmsg.ConfigResourceType, name, key, value string) {
 	change := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 	change.Name, change.Value = key, &value
@@ -138,7 +138,7 @@ func transactions() string {
 		Must(session.Begin())
 		Check(read(session))
 		Must(session.ProduceSync(ctx, copies(target)...).FirstErr())
-		Expect(Get(session.End(ctx, end)) == bool(end), "the end asked for", !bool(end))
+		Expect(Get(session.End(ctx, end)) == bool(end), "the requested commit or abort", !bool(end))
 	}
 	Check(readAll(target))
 	committed := int64(0)
@@ -147,7 +147,7 @@ func transactions() string {
 	return "aborted one copy, committed the other with its offsets"
 }
 
-// shareWork has two members read a topic, and a third go on where they stopped.
+// shareWork consumes a topic with two members, then checks that a third resumes from their committed offsets.
 func shareWork(options ...kgo.Opt) string {
 	topic, group := newTopic(), NewName("franz-go")
 	var joining sync.WaitGroup
@@ -174,7 +174,7 @@ func shareWork(options ...kgo.Opt) string {
 	last := member()
 	defer last.Close()
 	Check(read(last))
-	return "two members, then one that went on"
+	return "two members, then a third that resumed"
 }
 
 func classicGroup() string { return shareWork(kgo.HeartbeatInterval(500 * time.Millisecond)) }
@@ -195,7 +195,7 @@ func shareGroup() string {
 	return fmt.Sprint("acknowledged ", len(Records), " records")
 }
 
-// groups resets a group to the start, and deletes it.
+// groups resets a group's offset to 0, and deletes the group.
 func groups() string {
 	topic, group := newTopic(), NewName("franz-go")
 	for _, offset := range []int64{7, 0} {
@@ -203,7 +203,7 @@ func groups() string {
 		offsets.Add(kadm.Offset{Topic: topic, Partition: 2, At: offset, LeaderEpoch: -1, Metadata: "note"})
 		Must(admin.CommitAllOffsets(ctx, group, offsets))
 		found, _ := Get(admin.FetchOffsets(ctx, group)).Lookup(topic, 2)
-		Expect(found.At == offset && found.Metadata == "note", "what was committed", found)
+		Expect(found.At == offset && found.Metadata == "note", "the committed offset", found)
 	}
 	Expect(Get(admin.DescribeGroups(ctx, group))[group].State == "Empty", "an empty group", group)
 	Get(admin.DeleteGroup(ctx, group))
@@ -231,7 +231,7 @@ func offsets() string {
 	Must(Get(admin.DeleteRecords(ctx, kadm.Offsets{topic: {0: {Topic: topic, At: 6}}})).Error())
 	start, end := offset(admin.ListStartOffsets(ctx, topic)), offset(admin.ListEndOffsets(ctx, topic))
 	Expect(start == 6 && end == 10, "offsets 6 to 10", [2]int64{start, end})
-	return "found by time, deleted up to one"
+	return "found by timestamp, deleted records"
 }
 
 func main() {

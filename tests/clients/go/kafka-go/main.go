@@ -1,4 +1,4 @@
-// segmentio/kafka-go. Its writers are neither idempotent nor transactional.
+// Tests the cluster with segmentio/kafka-go, whose writers are neither idempotent nor transactional.
 package main
 
 import (
@@ -46,7 +46,7 @@ func write(topic string, codec kafka.Compression) {
 	Must(writer.WriteMessages(ctx, messages...))
 }
 
-// read takes all records from several readers, each with a goroutine of its own, and commits them if it reads as a group.
+// read collects all records from the readers, with one goroutine per reader. Readers in a group commit their offsets.
 func read(readers ...*kafka.Reader) (records []Record) {
 	soon, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -124,7 +124,7 @@ func compressed() string {
 	return "gzip, snappy, lz4, zstd"
 }
 
-// classicGroup has two members read a topic, and a third go on where they stopped.
+// classicGroup consumes a topic with two members, then checks that a third resumes from their committed offsets.
 func classicGroup() string {
 	topic, group := newTopic(), NewName("kafka-go")
 	join := func() *kafka.Reader {
@@ -148,7 +148,7 @@ func classicGroup() string {
 	last := join()
 	defer last.Close()
 	Check(read(last))
-	return "two members, then one that went on"
+	return "two members, then a third that resumed"
 }
 
 func groups() string {
@@ -157,7 +157,7 @@ func groups() string {
 	done := Get(admin.OffsetCommit(ctx, &kafka.OffsetCommitRequest{GroupID: group, GenerationID: -1, Topics: commit}))
 	Must(done.Topics[topic][0].Error)
 	found := Get(admin.OffsetFetch(ctx, &kafka.OffsetFetchRequest{GroupID: group, Topics: map[string][]int{topic: {2}}})).Topics[topic][0]
-	Expect(found.CommittedOffset == 7 && found.Metadata == "note", "what was committed", found)
+	Expect(found.CommittedOffset == 7 && found.Metadata == "note", "the committed offset", found)
 	described := Get(admin.DescribeGroups(ctx, &kafka.DescribeGroupsRequest{GroupIDs: []string{group}})).Groups[0]
 	Expect(described.GroupState == "Empty", "an empty group", described)
 	Must(Get(admin.DeleteGroups(ctx, &kafka.DeleteGroupsRequest{GroupIDs: []string{group}})).Errors[group])
@@ -179,7 +179,7 @@ func offsets() string {
 	found := Get(admin.ListOffsets(ctx, &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{topic: asked}})).Topics[topic][0]
 	_, byTime := found.Offsets[4]
 	Expect(found.FirstOffset == 0 && found.LastOffset == 10 && byTime, "offsets 0, 10, and 4 by time", found)
-	return "found by time"
+	return "found by timestamp"
 }
 
 func main() {

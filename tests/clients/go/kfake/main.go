@@ -1,4 +1,4 @@
-// kfake, the cluster in memory that franz-go's authors test with. Prints its address and serves until it is ended.
+// Runs kfake, franz-go's in-memory test cluster. Prints its address and serves until it is killed.
 package main
 
 import (

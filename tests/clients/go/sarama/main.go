@@ -1,4 +1,4 @@
-// Sarama.
+// Tests the cluster with Sarama.
 package main
 
 import (
@@ -29,7 +29,7 @@ func config() *sarama.Config {
 	return config
 }
 
-// exactlyOnce makes a producer idempotent.
+// exactlyOnce returns the configuration for an idempotent producer.
 func exactlyOnce() *sarama.Config {
 	config := config()
 	config.Producer.Idempotent = true
@@ -133,7 +133,7 @@ func compressed() string {
 	return "gzip, snappy, lz4, zstd"
 }
 
-// member passes on what one consumer of a group reads, and marks it as consumed.
+// member is a consumer group handler that forwards each message to a channel and marks it as consumed.
 type member struct {
 	sarama.ConsumerGroup
 	messages chan<- *sarama.ConsumerMessage
@@ -197,7 +197,7 @@ func transactions() string {
 	return "aborted one copy, committed the other with its offsets"
 }
 
-// classicGroup has two members read a topic, and a third go on where they stopped.
+// classicGroup consumes a topic with two members, then checks that a third resumes from their committed offsets.
 func classicGroup() string {
 	topic, group := newTopic(), NewName("sarama")
 	messages, assigned := make(chan *sarama.ConsumerMessage), make(chan int, 100)
@@ -213,17 +213,17 @@ func classicGroup() string {
 	last := join(group, topic, messages, assigned)
 	Check(take(messages, len(Records)))
 	last.leave()
-	return "two members, then one that went on"
+	return "two members, then a third that resumed"
 }
 
-// groups resets a group to the start, and deletes it.
+// groups resets a group's offset to 0, and deletes the group.
 func groups() string {
 	topic, group := newTopic(), NewName("sarama")
 	for _, offset := range []int64{7, 0} {
 		change := map[string]map[int32]sarama.OffsetAndMetadata{topic: {2: {Offset: offset, Metadata: "note", LeaderEpoch: -1}}}
 		Get(admin.AlterConsumerGroupOffsets(group, change, nil))
 		found := Get(admin.ListConsumerGroupOffsets(group, map[string][]int32{topic: {2}})).GetBlock(topic, 2)
-		Expect(found.Offset == offset && found.Metadata == "note", "what was committed", found)
+		Expect(found.Offset == offset && found.Metadata == "note", "the committed offset", found)
 	}
 	Expect(Get(admin.DescribeConsumerGroups([]string{group}))[0].State == "Empty", "an empty group", group)
 	Must(admin.DeleteConsumerGroup(group))
@@ -250,7 +250,7 @@ func offsets() string {
 	Must(admin.DeleteRecords(topic, map[int32]int64{0: 6}))
 	start, end := find(sarama.OffsetOldest), find(sarama.OffsetNewest)
 	Expect(start == 6 && end == 10, "offsets 6 to 10", [2]int64{start, end})
-	return "found by time, deleted up to one"
+	return "found by timestamp, deleted records"
 }
 
 func main() {

@@ -1,4 +1,4 @@
-// Package steps has what the programs for Go's clients share: the records they write, and a printed line for each step.
+// Package steps has the shared helpers of the Go client tests: the test records, and a runner that prints one line per step.
 package steps
 
 import (
@@ -14,7 +14,7 @@ import (
 
 type Record struct{ Key, Value string }
 
-// Records are what each step writes and expects to read.
+// Records are the test records that each step writes and expects to read back.
 var Records = func() (records []Record) {
 	for i := range 1000 {
 		records = append(records, Record{fmt.Sprintf("key-%d", i%10), fmt.Sprintf("value-%03d", i)})
@@ -22,7 +22,7 @@ var Records = func() (records []Record) {
 	return records
 }()
 
-// HourAgo is a time whose records are still kept.
+// HourAgo is a past timestamp that is still within the retention period.
 var HourAgo = time.Now().Add(-time.Hour).Truncate(time.Second)
 
 // Bootstrap is the address of a broker.
@@ -31,34 +31,34 @@ func Bootstrap() string { return os.Args[1] }
 // NewName returns a name that no earlier run has used on this cluster.
 func NewName(of string) string { return fmt.Sprintf("%s-%08x", of, rand.Uint32()) }
 
-// Must ends the step if there is an error.
+// Must fails the step if there is an error.
 func Must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// Get returns the value, or ends the step if there is an error.
+// Get returns the value, or fails the step if there is an error.
 func Get[T any](value T, err error) T {
 	Must(err)
 	return value
 }
 
-// Expect ends the step if the condition is false.
+// Expect fails the step if the condition is false.
 func Expect(condition bool, expected string, found any) {
 	if !condition {
 		panic(fmt.Sprintf("expected %s, found %v", expected, found))
 	}
 }
 
-// Eventually waits for what a broker learns from the controller a little later.
+// Eventually polls the condition for up to 30 s, because metadata changes reach the brokers asynchronously.
 func Eventually(expected string, condition func() bool) {
 	for end := time.Now().Add(30 * time.Second); !condition(); time.Sleep(20 * time.Millisecond) {
 		Expect(time.Now().Before(end), expected, "something else for 30 s")
 	}
 }
 
-// Check ends the step unless every record was read once, and in order by key.
+// Check fails the step unless every record was read exactly once, and in order by key.
 func Check(read []Record) {
 	byKey := func(records []Record) []Record {
 		records = slices.Clone(records)
@@ -68,7 +68,7 @@ func Check(read []Record) {
 	Expect(slices.Equal(byKey(read), byKey(Records)), "each record once and in order by key", fmt.Sprint(len(read), " records"))
 }
 
-// Steps have names and return what they saw.
+// Steps is a list of named test steps. Each returns a short description of its result.
 type Steps []struct {
 	Name string
 	Run  func() string

@@ -1,4 +1,4 @@
-//! The cluster itself: its brokers and their disks, the controllers' quorum, elections and reassignments.
+//! Handlers for cluster administration: brokers, log directories, the controller quorum, leader elections and reassignments.
 
 use super::metadata::{CLUSTER_ID, controller_id};
 use crate::serve::plan::{Context, Outcome, Plan, by_topic};
@@ -17,7 +17,7 @@ use kafka_wire::describe_quorum_response::{PartitionData, ReplicaState, TopicDat
 use kafka_wire::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use kafka_wire::list_partition_reassignments_response::{OngoingPartitionReassignment, OngoingTopicReassignment};
 
-/// The endpoints of brokers (EndpointType).
+/// Kafka's `EndpointType` for brokers.
 const BROKER: i8 = 1;
 
 pub(super) fn describe_cluster(request: wire::DescribeClusterRequest) -> Plan {
@@ -118,7 +118,7 @@ fn size(log: &Log) -> i64 {
     log.batches(log.start_offset(), log.end_offset()).map(|batch| i64::from(batch.size_bytes())).sum()
 }
 
-/// Without a list, it elects a leader for every partition that needs one.
+/// Handles ElectLeaders. If the request lists no partitions, elects a leader for every partition that needs one.
 pub(super) fn elect_leaders(request: wire::ElectLeadersRequest, at: &Context) -> Plan {
     let all = request.topic_partitions.is_none();
     let partitions: Vec<TopicPartition> = match request.topic_partitions {

@@ -1,4 +1,4 @@
-//! Configurations: describing and changing those of topics, brokers and groups.
+//! Handlers that describe and alter the configurations of topics, brokers and groups.
 
 use crate::serve::plan::{Context, Outcome, Plan};
 use kafka_playground::kafka::broker::Broker;
@@ -26,7 +26,7 @@ const STATIC_BROKER_CONFIG: i8 = 4;
 const DEFAULT_CONFIG: i8 = 5;
 const GROUP_CONFIG: i8 = 8;
 
-/// The resource that a request means. A broker speaks only for itself and for the defaults of all.
+/// Parses the resource that a request refers to. A broker accepts only its own id, or the empty name for the cluster-wide defaults.
 fn resource(kind: i8, name: &str, at: &Context) -> Result<ConfigResource, ErrorCode> {
     match kind {
         TOPIC => Ok(ConfigResource::Topic(name.into())),
@@ -80,7 +80,7 @@ fn describe(resource: &ConfigResource, at: &Context) -> Result<Vec<DescribeConfi
             let values = effective(&sources);
             Ok(keys(Scope::Broker).map(|key| entry(key, values.get(key.name), None, synonyms(key.name, &sources))).collect())
         }
-        // Only what was set for all brokers.
+        // List only the cluster-wide defaults that were set dynamically.
         ConfigResource::Broker(None) => {
             let set = own.iter().filter_map(|(name, value)| Some((config::lookup(Scope::Broker, name)?, value)));
             Ok(set.map(|(key, value)| entry(key, Some(value), Some(DYNAMIC_DEFAULT_BROKER_CONFIG), Vec::new())).collect())
@@ -100,12 +100,13 @@ fn describe(resource: &ConfigResource, at: &Context) -> Result<Vec<DescribeConfi
     }
 }
 
-/// What Kafka 4.4 shows of a scope.
+/// The configuration keys of a scope that Kafka 4.4 lists.
 fn keys(scope: Scope) -> impl Iterator<Item = &'static ConfigKey> {
     config::keys(scope).filter(|key| !key.internal && matches!(key.versions, config::Versions::All | config::Versions::Since42))
 }
 
-/// `source` is that of a value which the resource itself has. Otherwise the first synonym tells where the value comes from.
+/// Builds one DescribeConfigs entry. `source` is given if the resource sets the value itself; otherwise the first synonym determines the
+/// source.
 fn entry(
     key: &ConfigKey,
     value: Option<&str>,
@@ -139,7 +140,7 @@ fn entry(
     }
 }
 
-/// A broker's configurations by their sources, the strongest first (DynamicBrokerConfig).
+/// Returns a broker's configurations by source, highest precedence first (`DynamicBrokerConfig`).
 fn sources(broker: &Broker) -> [(i8, Config); 3] {
     let mut server = (*broker.settings.server).clone();
     server.set.extend(["broker.id", "node.id"].map(|name| (name.into(), broker.id.to_string().into())));
@@ -150,7 +151,7 @@ fn sources(broker: &Broker) -> [(i8, Config); 3] {
     [(DYNAMIC_BROKER_CONFIG, dynamic(Some(broker.id))), (DYNAMIC_DEFAULT_BROKER_CONFIG, dynamic(None)), (STATIC_BROKER_CONFIG, server)]
 }
 
-/// The configuration that a broker works with.
+/// Merges the sources into the broker's effective configuration.
 fn effective(sources: &[(i8, Config)]) -> Config {
     let mut all = Config::defaults(Scope::Broker);
     for (_, config) in sources.iter().rev() {
@@ -159,7 +160,8 @@ fn effective(sources: &[(i8, Config)]) -> Config {
     all
 }
 
-/// All values that a broker's configuration could have, the one that counts first. Some can be given in coarser units, too.
+/// Returns every value that is set for a broker configuration, highest precedence first. Includes variants in coarser units, such as
+/// `log.roll.hours`.
 fn synonyms(name: &str, sources: &[(i8, Config)]) -> Vec<DescribeConfigsSynonym> {
     let coarser: &[&str] = match name {
         "log.roll.ms" => &["log.roll.hours"],
@@ -173,7 +175,7 @@ fn synonyms(name: &str, sources: &[(i8, Config)]) -> Vec<DescribeConfigsSynonym>
     let set = sources.iter().flat_map(|(source, config)| names.iter().filter_map(|name| Some((*name, &**config.set.get(*name)?, *source))));
     let defaults = names.iter().filter_map(|name| Some((*name, config::lookup(Scope::Broker, name)?.default?, DEFAULT_CONFIG)));
     let is_sensitive = config::lookup(Scope::Broker, name).is_some_and(|key| key.kind == ConfigType::Password);
-    // Kafka leaves out what stands before the name itself (ConfigHelper.configSynonyms).
+    // Kafka omits the synonyms that precede the first entry for `name` itself (`ConfigHelper.configSynonyms`).
     let found = set.chain(defaults).skip_while(|(found, ..)| *found != name);
     let synonym = |(name, value, source): (&str, &str, i8)| {
         let value = Some(value.into()).filter(|_| !is_sensitive);
@@ -182,10 +184,10 @@ fn synonyms(name: &str, sources: &[(i8, Config)]) -> Vec<DescribeConfigsSynonym>
     found.map(synonym).collect()
 }
 
-/// What the answer to CreateTopics tells of the configuration.
+/// Returns a new topic's configuration for the CreateTopics response.
 pub(super) fn of_new_topic(topic: &Topic, at: &Context) -> Vec<CreatableTopicConfigs> {
     let Some(sources) = at.broker().map(sources) else { return Vec::new() };
-    // The broker doesn't know of the topic yet. The controller does.
+    // Read the controller's metadata, because the broker does not know the topic yet.
     let own = at.world.metadata().and_then(|image| image.configs.get(&ConfigResource::Topic(topic.clone()))).cloned().unwrap_or_default();
     let values = Config::of_topic(&own, &effective(&sources));
     let config = |key: &ConfigKey| {
@@ -202,7 +204,7 @@ pub(super) fn of_new_topic(topic: &Topic, at: &Context) -> Vec<CreatableTopicCon
 
 pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -> Plan {
     Plan::inquire(Inquiry::DescribeConfigs, move |at| {
-        // The first version asks for the subscriptions of client metrics, of which there are none.
+        // Version 0 lists only client metrics subscriptions, and the simulation has none.
         let is_asked = |kind: i8| at.version > 0 && (request.resource_types.is_empty() || request.resource_types.contains(&kind));
         let image: Rc<MetadataImage> = at.image();
         let groups = image
@@ -226,7 +228,7 @@ pub(super) fn list_config_resources(request: wire::ListConfigResourcesRequest) -
     })
 }
 
-// ---- changing
+// ---- altering
 
 pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRequest, at: &Context) -> Plan {
     let alter = |asked: wire::incremental_alter_configs_request::AlterConfigsResource| {
@@ -260,7 +262,7 @@ pub(super) fn incremental_alter_configs(request: wire::IncrementalAlterConfigsRe
     })
 }
 
-/// The old way: whatever isn't named gets its default back.
+/// Handles the legacy AlterConfigs, which resets every configuration that the request omits to its default.
 pub(super) fn alter_configs(request: wire::AlterConfigsRequest, at: &Context) -> Plan {
     let alter = |asked: wire::alter_configs_request::AlterConfigsResource| {
         let resource = resource(asked.resource_type, &asked.resource_name, at);

@@ -1,8 +1,10 @@
-//! Consumers: reading records, and looking up offsets.
+//! Handlers for consumers: Fetch, ListOffsets and OffsetForLeaderEpoch.
 
 use crate::serve::plan::{Context, Plan, by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
-use kafka_playground::kafka::protocol::{ListedOffset, FetchPartition, FetchRequest, FetchedPartition, Isolation, OffsetQuery, Request, Response};
+use kafka_playground::kafka::protocol::{
+    FetchPartition, FetchRequest, FetchedPartition, Isolation, ListedOffset, OffsetQuery, Request, Response,
+};
 use kafka_playground::kafka::record::{RecordBatch, TopicPartition};
 use kafka_playground::sim::MILLISECOND;
 use kafka_wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData};
@@ -14,7 +16,7 @@ use std::rc::Rc;
 
 const READ_COMMITTED: i8 = 1;
 
-// Times that stand for something else (ListOffsetsRequest). The other negative ones are about tiered storage.
+// Special timestamps of `ListOffsetsRequest`. The other negative values concern tiered storage.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
@@ -24,7 +26,7 @@ fn isolation(level: i8) -> Isolation {
     if level == READ_COMMITTED { Isolation::LastStable } else { Isolation::HighWatermark }
 }
 
-/// Clients get no fetch session, so each request names all partitions.
+/// Handles Fetch. No fetch session is created, so each request lists all its partitions.
 pub(super) fn fetch(request: wire::FetchRequest, at: &Context) -> Plan {
     let image = at.image();
     let (mut partitions, mut unknown, mut uuids) = (Vec::new(), Vec::new(), BTreeMap::new());
@@ -50,7 +52,7 @@ pub(super) fn fetch(request: wire::FetchRequest, at: &Context) -> Plan {
     }
     let fetch = FetchRequest {
         replica: None,
-        // An error is worth telling at once.
+        // Do not delay a response that contains an error.
         max_wait: if unknown.is_empty() { i64::from(request.max_wait_ms) * MILLISECOND } else { 0 },
         min_bytes: request.min_bytes,
         max_bytes: request.max_bytes,
@@ -90,7 +92,7 @@ fn partition_data(fetched: FetchedPartition, lists_aborted: bool, at: &Context) 
         .aborted
         .iter()
         .map(|(producer_id, first_offset)| AbortedTransaction { producer_id: *producer_id, first_offset: *first_offset });
-    // Where the client asked the wrong broker, it learns who leads (KIP-951).
+    // If the client asked the wrong broker, include the current leader (KIP-951).
     let is_elsewhere = matches!(fetched.error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch);
     let leader = is_elsewhere.then(|| at.image().partition(&fetched.partition).map(|r| (r.leader, r.leader_epoch))).flatten();
     PartitionData {
@@ -146,7 +148,7 @@ pub(super) fn list_offsets(request: wire::ListOffsetsRequest, at: &Context) -> P
                 }
                 // There is no tiered storage.
                 ..0 => (-1, -1, -1),
-                // The cluster only finds the batch.
+                // The simulation finds only the batch, so look up the exact record here.
                 time => {
                     let record = log.and_then(|log| log.first_since(offset, time - ahead_ms));
                     record.map_or((offset, -1, leader_epoch), |(offset, time)| (offset, time + ahead_ms, leader_epoch))

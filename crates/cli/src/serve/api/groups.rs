@@ -1,4 +1,4 @@
-//! Consumer groups: who coordinates them, their members with both protocols, and their offsets.
+//! Handlers for consumer groups: coordinator lookup, membership under both group protocols, and committed offsets.
 
 use crate::serve::plan::{Context, Plan, by_topic, text, uuid};
 use kafka_playground::kafka::errors::ErrorCode;
@@ -28,7 +28,7 @@ use std::rc::Rc;
 
 const TRANSACTION: i8 = 1;
 
-/// Asks the group's coordinator. `answer` gets its response.
+/// Sends a request to the group coordinator, and builds the client's response with `answer`.
 pub(super) fn ask<A: Into<wire::Response>>(request: GroupRequest, answer: impl FnOnce(GroupResponse, &Context) -> A + 'static) -> Plan {
     Plan::ask(Request::Group(request), |response, at| answer(coordinated(response), at))
 }
@@ -41,7 +41,7 @@ fn coordinated(response: Response) -> GroupResponse {
     }
 }
 
-/// The error of a response that has nothing else to say.
+/// Returns the top-level error code of a group response.
 fn error_of(response: &GroupResponse) -> ErrorCode {
     match response {
         GroupResponse::FindCoordinator { error, .. }
@@ -57,7 +57,7 @@ fn error_of(response: &GroupResponse) -> ErrorCode {
     }
 }
 
-/// Older versions ask for one key outside of the list, and get one answer outside of the list (KIP-699).
+/// Handles FindCoordinator. Versions before 4 use top-level fields for a single key and its result instead of lists (KIP-699).
 pub(super) fn find_coordinator(request: wire::FindCoordinatorRequest, at: &Context) -> Plan {
     let keys = if at.version < 4 { vec![request.key] } else { request.coordinator_keys };
     let ask = |key: ByteString| {
@@ -114,7 +114,7 @@ pub(super) fn join_group(request: wire::JoinGroupRequest, at: &Context) -> Plan 
             error_code: error.code(),
             generation_id: generation,
             protocol_type: Some(request.protocol_type).filter(|_| error.is_none()),
-            // Only since version 7 it may be missing.
+            // The protocol name is nullable only from version 7 on.
             protocol_name: Some(protocol.as_deref().unwrap_or_default().into()),
             leader: (&*leader).into(),
             skip_assignment,
@@ -135,7 +135,7 @@ pub(super) fn sync_group(request: wire::SyncGroupRequest) -> Plan {
         protocol: text(&request.protocol_name),
         assignments: request.assignments.into_iter().map(|assigned| ((*assigned.member_id).into(), assigned.assignment)).collect(),
     };
-    // The coordinator has compared both names with its own.
+    // The coordinator validates the protocol type and name, so a successful response can echo them.
     let (protocol_type, protocol_name) = (request.protocol_type, request.protocol_name);
     ask(sync, |response, _| match response {
         GroupResponse::SyncGroup { error: ErrorCode::None, assignment } => {
@@ -155,7 +155,7 @@ pub(super) fn heartbeat(request: wire::HeartbeatRequest) -> Plan {
     ask(heartbeat, |response, _| wire::HeartbeatResponse { error_code: error_of(&response).code(), ..Default::default() })
 }
 
-/// Before version 3, one member leaves at a time.
+/// Handles LeaveGroup. Before version 3, a request has only one member.
 pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &Context) -> Plan {
     let is_single = at.version < 3;
     let members = match is_single {
@@ -182,13 +182,13 @@ pub(super) fn leave_group(request: wire::LeaveGroupRequest, at: &Context) -> Pla
 
 // ---- the consumer protocol
 
-/// An expression that has to match the whole name.
+/// Compiles a regular expression that must match the entire name.
 pub(super) fn whole(regex: &str) -> Result<Regex, regex::Error> {
     Regex::new(&format!("^(?:{regex})$"))
 }
 
-/// The topics that a member subscribes to by name and by regular expression; `None` if this heartbeat doesn't change them. Kafka looks for new
-/// matches now and then (`group.consumer.regex.refresh.interval.ms`), and this with each heartbeat.
+/// Returns the topics that a member subscribes to by name and by regular expression, or `None` if this heartbeat does not change them.
+/// Kafka resolves the expression periodically (`group.consumer.regex.refresh.interval.ms`); this server does so on every heartbeat.
 fn subscribed(
     at: &Context,
     group: &str,
@@ -214,7 +214,7 @@ fn subscribed(
 }
 
 pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequest, at: &Context) -> Plan {
-    // Members choose their ids since version 1.
+    // From version 1 on, members generate their own ids. Older members get an id here.
     let member_id: Rc<str> = match request.member_id.is_empty() {
         true => format!("{}-{}", at.client_id, at.world.now).into(),
         false => (*request.member_id).into(),
@@ -270,7 +270,7 @@ pub(super) fn consumer_group_heartbeat(request: wire::ConsumerGroupHeartbeatRequ
 
 // ---- offsets
 
-/// What a client commits for a partition.
+/// Converts the fields that a client commits for one partition.
 pub(super) fn committed(offset: i64, leader_epoch: i32, metadata: &Option<ByteString>) -> OffsetAndMetadata {
     OffsetAndMetadata { offset, leader_epoch, metadata: text(metadata) }
 }
@@ -312,7 +312,7 @@ pub(super) fn offset_commit(request: wire::OffsetCommitRequest, at: &Context) ->
     })
 }
 
-/// Before version 8, a request is about one group.
+/// Handles OffsetFetch. Before version 8, a request has only one group.
 pub(super) fn offset_fetch(request: wire::OffsetFetchRequest, at: &Context) -> Plan {
     let groups = if at.version >= 8 {
         request.groups
@@ -366,7 +366,8 @@ fn fetched_offsets(asked: OffsetFetchRequestGroup, response: GroupResponse, at: 
             error_code,
         }
     };
-    // The oldest version has no other place for an error, and what has an unknown id isn't known to the coordinator.
+    // Per-partition errors are needed in the oldest version, which has no top-level error, and for unknown topic ids, which never reach the
+    // coordinator.
     let refuse = |error: ErrorCode, topic: &wire::offset_fetch_request::OffsetFetchRequestTopics| OffsetFetchResponseTopics {
         name: topic.name.clone(),
         topic_id: topic.topic_id,
@@ -413,9 +414,9 @@ pub(super) fn offset_delete(request: wire::OffsetDeleteRequest) -> Plan {
     })
 }
 
-// ---- administrators
+// ---- admin APIs
 
-/// Share groups are deleted by the same request.
+/// Handles DeleteGroups, for share groups as well as consumer groups.
 pub(super) fn delete_groups(request: wire::DeleteGroupsRequest, at: &Context) -> Plan {
     let delete = |name: ByteString| {
         let group: Rc<str> = (*name).into();
@@ -457,14 +458,14 @@ pub(super) fn list_groups(request: wire::ListGroupsRequest) -> Plan {
     })
 }
 
-/// The group if the broker coordinates it, and otherwise why there is none to describe.
+/// Returns the group, or an error code if this broker is not its coordinator or the group does not exist.
 fn described<'a>(at: &'a Context, id: &str) -> Result<&'a Group, ErrorCode> {
     let groups = &at.broker().ok_or(ErrorCode::CoordinatorNotAvailable)?.groups;
     groups.coordinates(id)?;
     groups.group(id).ok_or(ErrorCode::GroupIdNotFound)
 }
 
-/// Only groups with the classic protocol.
+/// Handles DescribeGroups, which covers only groups that use the classic protocol.
 pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
     use wire::describe_groups_response::{DescribedGroup, DescribedGroupMember};
     Plan::inquire(Inquiry::DescribeGroups, move |at| {
@@ -472,7 +473,7 @@ pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
             let found = described(at, &group_id).and_then(|group| Ok((group, group.classic().ok_or(ErrorCode::GroupIdNotFound)?)));
             let (group, classic) = match found {
                 Ok(found) => found,
-                // Before version 6, an unknown group is a dead one.
+                // Before version 6, an unknown group is reported as dead, without an error.
                 Err(ErrorCode::GroupIdNotFound) if at.version < 6 => {
                     return DescribedGroup { group_id, group_state: "Dead".into(), ..Default::default() };
                 }
@@ -480,7 +481,7 @@ pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
                     return DescribedGroup { group_id, group_state: "Dead".into(), error_code: error.code(), ..Default::default() };
                 }
             };
-            // Until it is stable, a group has no assignor (ClassicGroupMember.describeNoMetadata).
+            // A group reports no protocol until it is stable (`ClassicGroupMember.describeNoMetadata`).
             let protocol = classic.protocol().filter(|_| group.state().name() == "Stable");
             let members = classic.members().iter().map(|(id, member)| DescribedGroupMember {
                 member_id: (&**id).into(),
@@ -503,10 +504,10 @@ pub(super) fn describe_groups(request: wire::DescribeGroupsRequest) -> Plan {
     })
 }
 
-/// The address that groups show for their members: the coordinator doesn't keep where they come from.
+/// The client host reported for every group member. The simulated coordinator does not store the members' addresses.
 pub(super) const HOST: &str = "/127.0.0.1";
 
-/// Only groups with the consumer protocol.
+/// Handles ConsumerGroupDescribe, which covers only groups that use the consumer protocol.
 pub(super) fn consumer_group_describe(request: wire::ConsumerGroupDescribeRequest) -> Plan {
     use wire::consumer_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
     Plan::inquire(Inquiry::DescribeGroups, move |at| {

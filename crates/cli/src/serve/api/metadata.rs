@@ -1,4 +1,4 @@
-//! What clients ask first: which requests a broker knows, and who leads what.
+//! Handlers for the requests that clients send first: ApiVersions and Metadata.
 
 use crate::serve::plan::{Context, Plan, uuid};
 use kafka_playground::kafka::errors::ErrorCode;
@@ -8,11 +8,11 @@ use kafka_wire::api_versions_response::{ApiVersion, FinalizedFeatureKey, Support
 use kafka_wire::metadata_response::{MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic};
 use kafka_wire::{self as wire, ApiKey};
 
-/// Kafka's ids of clusters are 16 bytes in base64.
+/// A Kafka cluster id is 16 bytes in base64.
 pub(super) const CLUSTER_ID: &str = "kafka-playground-AAAAA";
 
-/// The features that change what clients do, each with the level that a new cluster of 4.4 has. Level 2 of the first begins transactions
-/// without a request (KIP-890).
+/// The features that affect client behaviour, each at the level of a new Kafka 4.4 cluster. With `transaction.version` 2, clients add
+/// partitions to a transaction without a separate request (KIP-890).
 const FEATURES: [(&str, i16); 3] = [("transaction.version", 2), ("group.version", 1), ("share.version", 1)];
 
 pub(super) fn api_versions() -> Plan {
@@ -20,7 +20,8 @@ pub(super) fn api_versions() -> Plan {
         let is_known = ApiKey::ApiVersions.versions().contains(&at.version);
         let versions = |api: &ApiKey| {
             let versions = api.versions();
-            // Without the oldest versions librdkafka doesn't compress, so brokers list them although they refuse them (KAFKA-18659).
+            // librdkafka compresses only if Produce version 0 is listed, so brokers advertise the oldest versions although they reject them
+            // (KAFKA-18659).
             let min_version = if *api == ApiKey::Produce { 0 } else { *versions.start() };
             ApiVersion { api_key: *api as i16, min_version, max_version: *versions.end() }
         };
@@ -41,7 +42,7 @@ pub(super) fn api_versions() -> Plan {
 pub(super) fn metadata(request: wire::MetadataRequest, at: &Context) -> Plan {
     let mut unknown = Vec::new();
     let topics: Vec<Topic> = match request.topics {
-        // In the oldest version an empty list stands for all topics.
+        // In version 0, an empty list means all topics.
         Some(topics) if at.version > 0 || !topics.is_empty() => {
             let named = topics.into_iter().filter_map(|topic| {
                 let found = at.topic(topic.name.as_deref().unwrap_or_default(), topic.topic_id);
@@ -75,7 +76,8 @@ pub(super) fn metadata(request: wire::MetadataRequest, at: &Context) -> Plan {
     })
 }
 
-/// In KRaft any broker takes the requests for the controller.
+/// Returns the controller id to report to clients. In KRaft this can be any live broker, because brokers forward requests to the
+/// controller.
 pub(super) fn controller_id(response: &MetadataResponse) -> i32 {
     let mut live = response.brokers.iter().map(|broker| broker.id);
     if response.controller >= 0 { response.controller } else { live.next().unwrap_or(-1) }

@@ -1,4 +1,4 @@
-//! What each API of Kafka's protocol asks of the cluster, and how its responses are put into Kafka's messages.
+//! Translates each Kafka API request into requests to the simulation, and their responses back into Kafka's messages.
 
 mod cluster;
 mod configs;
@@ -14,7 +14,7 @@ mod transactions;
 use super::plan::{Context, Plan};
 use kafka_wire::Request;
 
-/// Decides how to answer a request.
+/// Dispatches a request to the handler of its API.
 pub(super) fn plan(request: Request, at: &Context) -> Plan {
     match request {
         Request::ApiVersions(_) => metadata::api_versions(),

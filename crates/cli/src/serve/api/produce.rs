@@ -1,4 +1,4 @@
-//! Producers: writing records.
+//! The handler for Produce.
 
 use crate::serve::plan::{Context, Plan, by_topic};
 use kafka_playground::kafka::errors::ErrorCode;
@@ -29,7 +29,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &Context) -> Plan {
         uuids.insert(name, topic.topic_id);
     }
     let image = at.image();
-    // Clients that know only names don't care whether it is still the same topic.
+    // Check topic ids only for clients that send them. A client that sends names does not detect a recreated topic.
     let ids = uuids.iter().filter(|(_, uuid)| **uuid != 0).filter_map(|(name, _)| Some((name.clone(), image.topics.get(name)?.id)));
     let asked = Request::Produce {
         transactional_id: request.transactional_id.map(|id| (*id).into()),
@@ -63,7 +63,7 @@ pub(super) fn produce(request: wire::ProduceRequest, at: &Context) -> Plan {
 
 fn partition_response(produced: ProducedPartition, at: &Context) -> PartitionProduceResponse {
     let ProducedPartition { partition, error, base_offset, current_leader } = produced;
-    // Older producers don't know this error (TransactionSupportedOperation).
+    // Older producers do not know TRANSACTION_ABORTABLE (`TransactionSupportedOperation`).
     let error = if error == ErrorCode::TransactionAbortable && at.version < 11 { ErrorCode::InvalidTxnState } else { error };
     let log = at.broker().and_then(|broker| broker.log(&partition)).filter(|_| error.is_none());
     PartitionProduceResponse {
@@ -72,7 +72,9 @@ fn partition_response(produced: ProducedPartition, at: &Context) -> PartitionPro
         base_offset,
         log_append_time_ms: -1,
         log_start_offset: log.map_or(-1, |log| log.start_offset()),
-        current_leader: current_leader.map(|of| LeaderIdAndEpoch { leader_id: of.leader_id, leader_epoch: of.leader_epoch }).unwrap_or_default(),
+        current_leader: current_leader
+            .map(|of| LeaderIdAndEpoch { leader_id: of.leader_id, leader_epoch: of.leader_epoch })
+            .unwrap_or_default(),
         ..Default::default()
     }
 }

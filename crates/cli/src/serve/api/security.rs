@@ -1,4 +1,4 @@
-//! ACLs, users and quotas: what a cluster without any of them answers.
+//! Handlers for ACLs, SCRAM users and quotas. They respond like a cluster that has none of these configured.
 
 use crate::serve::plan::Plan;
 use kafka_playground::kafka::errors::ErrorCode;

@@ -1,4 +1,4 @@
-//! Share groups (KIP-932): members, the records that they get and answer for, and what administrators see and change.
+//! Handlers for share groups (KIP-932): membership, fetching and acknowledging records, and the admin APIs.
 
 use super::fetch::records;
 use super::groups::HOST;
@@ -19,10 +19,10 @@ use kafka_wire::describe_share_group_offsets_response::{
 use kafka_wire::{self as wire, ByteString, share_acknowledge_response as acknowledge, share_fetch_response as fetch};
 use std::rc::Rc;
 
-/// The acquire mode with which `max_records` is a limit (ShareAcquireMode).
+/// The `ShareAcquireMode` in which `max_records` is a strict limit.
 const RECORD_LIMIT: i8 = 1;
 
-/// The request that deletes a share group.
+/// Builds the simulation request that deletes a share group.
 pub(super) fn delete_group(group: Rc<str>) -> Request {
     Request::Share(ShareRequest::DeleteOffsets { group, topic: None })
 }
@@ -76,8 +76,8 @@ pub(super) fn heartbeat(request: wire::ShareGroupHeartbeatRequest, at: &Context)
 
 // ---- records
 
-/// What a client says of a partition's records, batch by batch: one answer for all of them, or one for each offset. `None` if it makes no sense
-/// (`KafkaApis.validateAcknowledgementBatches`).
+/// Converts and validates a partition's acknowledgement batches. Each batch has either one type for all its offsets or one type per offset.
+/// Returns `None` if the batches are invalid (`KafkaApis.validateAcknowledgementBatches`).
 fn answers<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<AcknowledgementBatch>> {
     let answer = |kind: i8| match kind {
         0 => Some(None),
@@ -108,7 +108,7 @@ fn answers<'a>(said: impl Iterator<Item = (i64, i64, &'a [i8])>) -> Option<Vec<A
     Some(batches)
 }
 
-/// The partition of a topic that a request gives the id of.
+/// Resolves a topic id and a partition index. Returns `None` if the topic id is unknown.
 fn partition(at: &Context, topic_id: u128, index: i32) -> Option<(TopicPartition, TopicId)> {
     let topic = at.topic("", topic_id)?;
     let id = at.image().topics.get(&topic)?.id;
@@ -137,7 +137,7 @@ pub(super) fn share_fetch(request: wire::ShareFetchRequest, at: &Context) -> Pla
     let forgotten = forgotten.flat_map(|topic| topic.partitions.iter().filter_map(|index| partition(at, topic.topic_id, *index)));
     let (group, member_id) = (text(&request.group_id), text(&request.member_id));
     let asked = match request.share_session_epoch {
-        // The session ends, and there is nothing more to fetch.
+        // A negative epoch closes the session, so only acknowledge and do not fetch.
         session_epoch @ ..0 => ShareRequest::Acknowledge { group: group.clone(), member_id, session_epoch, acknowledgements },
         session_epoch => ShareRequest::Fetch(Box::new(ShareFetchRequest {
             group: group.clone(),
@@ -204,7 +204,7 @@ fn lock_timeout_ms(group: &Rc<str>, at: &Context) -> i32 {
     at.broker().map_or(0, |broker| i32::try_from(broker.share_limits(group).lock / MILLISECOND).unwrap_or(i32::MAX))
 }
 
-/// Where the client asked the wrong broker, it learns who leads (KIP-951).
+/// Returns the current leader and its epoch if the client asked the wrong broker (KIP-951), and (-1, -1) otherwise.
 fn leader(partition: &TopicPartition, error: ErrorCode, at: &Context) -> (i32, i32) {
     let is_elsewhere = matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch);
     at.image().partition(partition).filter(|_| is_elsewhere).map_or((-1, -1), |known| (known.leader, known.leader_epoch))
@@ -270,7 +270,7 @@ pub(super) fn share_acknowledge(request: wire::ShareAcknowledgeRequest, at: &Con
     })
 }
 
-// ---- administrators
+// ---- admin APIs
 
 pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> Plan {
     use wire::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
@@ -314,7 +314,8 @@ pub(super) fn describe(request: wire::ShareGroupDescribeRequest) -> Plan {
     })
 }
 
-/// The share coordinators know the offsets, and the partitions' leaders how many records are left.
+/// Handles DescribeShareGroupOffsets. Start offsets come from the share coordinators, and the lag from each partition leader's high
+/// watermark.
 pub(super) fn describe_offsets(request: wire::DescribeShareGroupOffsetsRequest) -> Plan {
     Plan::inquire(Inquiry::DescribeGroups, move |at| {
         let describe = |group: wire::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup| {
@@ -374,7 +375,7 @@ pub(super) fn alter_offsets(request: wire::AlterShareGroupOffsetsRequest) -> Pla
     Plan::ask_each(alter.collect(), |responses, at| {
         let errors: Vec<_> =
             responses.into_iter().map(|(partition, response)| (partition, shared(response).err().unwrap_or(ErrorCode::None))).collect();
-        // What is wrong with the group is wrong with the request.
+        // A group-level error becomes the response's top-level error.
         let of_group =
             errors.iter().map(|(_, error)| *error).find(|error| !matches!(error, ErrorCode::None | ErrorCode::UnknownTopicOrPartition));
         let image = at.image();

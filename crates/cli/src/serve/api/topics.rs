@@ -1,4 +1,4 @@
-//! Topics: creating, extending, describing and deleting them, and deleting their first records.
+//! Handlers that create, describe and delete topics, add partitions, and delete records.
 
 use super::configs;
 use crate::serve::plan::{Context, Outcome, Plan, by_topic, uuid};
@@ -16,7 +16,7 @@ use kafka_wire::describe_topic_partitions_response::{
 };
 use std::collections::BTreeSet;
 
-/// `max.request.partition.size.limit`.
+/// Kafka's default for `max.request.partition.size.limit`.
 const MOST_PARTITIONS: i32 = 2000;
 
 pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
@@ -24,7 +24,7 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
         let placement = if topic.assignments.is_empty() {
             Placement::Automatic { partitions: topic.num_partitions, replication_factor: topic.replication_factor }
         } else {
-            // A partition that is missing has no replicas, and is refused for that.
+            // A partition that is missing from the assignment gets no replicas, so the controller rejects the topic.
             let replicas = |partition: i32| topic.assignments.iter().find(|a| a.partition_index == partition).map(|a| a.broker_ids.clone());
             Placement::Manual((0..topic.assignments.len() as i32).map(|partition| replicas(partition).unwrap_or_default()).collect())
         };
@@ -35,7 +35,7 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
     Plan::administer(request.topics.into_iter().map(create).collect(), |outcomes, at| {
         let topics = outcomes.into_iter().map(|(name, Outcome { error_code, error_message })| {
             let result = CreatableTopicResult { name, error_code, error_message, ..Default::default() };
-            // If it was only asked, there is no topic to tell of.
+            // With `validate_only`, no topic was created, so there are no details to return.
             let created = at.world.metadata().and_then(|image| image.topics.get(&*result.name)).filter(|_| error_code == 0);
             let Some(TopicImage { id, partitions }) = created else { return result };
             CreatableTopicResult {
@@ -50,7 +50,7 @@ pub(super) fn create_topics(request: wire::CreateTopicsRequest) -> Plan {
     })
 }
 
-/// Newer versions can name topics by their ids.
+/// Handles DeleteTopics. Newer versions can identify topics by id.
 pub(super) fn delete_topics(request: wire::DeleteTopicsRequest, at: &Context) -> Plan {
     let by_name = request.topic_names.into_iter().map(|name| (Some(name), 0));
     let by_either = request.topics.into_iter().map(|topic| (topic.name, topic.topic_id));
@@ -105,7 +105,7 @@ pub(super) fn delete_records(request: wire::DeleteRecordsRequest) -> Plan {
     })
 }
 
-/// Answers with a limited number of partitions. The client goes on where the answer ends.
+/// Handles DescribeTopicPartitions. The response is paginated: the client continues from the returned cursor.
 pub(super) fn describe_topic_partitions(request: wire::DescribeTopicPartitionsRequest) -> Plan {
     Plan::inquire(Inquiry::DescribeTopicPartitions, move |at| {
         let image = at.image();

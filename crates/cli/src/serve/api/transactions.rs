@@ -1,4 +1,4 @@
-//! Transactions: what producers do in them, and what administrators see of them.
+//! Handlers for transactions: the APIs of transactional producers, and the admin APIs that inspect transactions.
 
 use super::groups::{self, whole};
 use crate::serve::plan::{Context, Plan, by_topic, text};
@@ -20,10 +20,11 @@ use kafka_wire::{self as wire, ByteString};
 
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
-/// What an answer without a producer says.
+/// The producer id and epoch in a response that has no producer.
 const NO_PRODUCER: ProducerIdAndEpoch = ProducerIdAndEpoch { id: -1, epoch: -1 };
 
-/// The outcome of a request that only has one, and the producer's id and epoch. Older clients don't know PRODUCER_FENCED.
+/// Extracts the error code and the producer id and epoch from a response. With `is_old`, PRODUCER_FENCED becomes INVALID_PRODUCER_EPOCH,
+/// because older clients do not know it.
 fn outcome(response: Response, is_old: bool) -> (ErrorCode, Option<ProducerIdAndEpoch>) {
     let (error, producer) = match response {
         Response::Transaction(TransactionResponse::Producer { error, producer }) => (error, producer),
@@ -51,7 +52,7 @@ pub(super) fn init_producer_id(request: wire::InitProducerIdRequest) -> Plan {
     })
 }
 
-/// Clients send this up to version 3, and for one transaction.
+/// Handles AddPartitionsToTxn. Clients use versions up to 3, which have a single transaction.
 pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Context) -> Plan {
     let transactions = match at.version {
         ..4 => vec![AddPartitionsToTxnTransaction {
@@ -77,7 +78,7 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Cont
             verify_only: transaction.verify_only,
             partitions: partitions.clone(),
         };
-        // Nothing is added if one of them doesn't exist (`KafkaApis.handleAddPartitionsToTxnRequest`).
+        // If any partition does not exist, none is added (`KafkaApis.handleAddPartitionsToTxnRequest`).
         let request = if is_known { Request::Transaction(request) } else { Request::Inquiry(Inquiry::Other) };
         ((transaction.transactional_id, partitions), request)
     };
@@ -110,7 +111,7 @@ pub(super) fn add_partitions(request: wire::AddPartitionsToTxnRequest, at: &Cont
     })
 }
 
-/// Adds the partition in which the group's coordinator will write the offsets.
+/// Handles AddOffsetsToTxn: adds the group's partition of `__consumer_offsets` to the transaction.
 pub(super) fn add_offsets(request: wire::AddOffsetsToTxnRequest, at: &Context) -> Plan {
     let partition = at.broker().map_or(0, |broker| broker.groups.partition_for(&request.group_id));
     let add = TransactionRequest::AddPartitions {
@@ -171,7 +172,7 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &Context)
         let results = if let GroupResponse::OffsetCommit(results) = response { results } else { Vec::new() };
         let result = |(of, error): (TopicPartition, ErrorCode)| {
             let error = match error {
-                // Older producers give up when they see these (TxnOffsetCommitResponse, TransactionSupportedOperation).
+                // Older producers treat these errors as fatal (`TxnOffsetCommitResponse`, `TransactionSupportedOperation`).
                 ErrorCode::CoordinatorLoadInProgress if at.version < 2 => ErrorCode::CoordinatorNotAvailable,
                 ErrorCode::TransactionAbortable if at.version < 4 => ErrorCode::InvalidTxnState,
                 error => error,
@@ -187,7 +188,7 @@ pub(super) fn offset_commit(request: wire::TxnOffsetCommitRequest, at: &Context)
     })
 }
 
-// ---- administrators
+// ---- admin APIs
 
 pub(super) fn describe_transactions(request: wire::DescribeTransactionsRequest) -> Plan {
     use wire::describe_transactions_response::TransactionState;
@@ -243,7 +244,7 @@ pub(super) fn list_transactions(request: wire::ListTransactionsRequest) -> Plan 
     })
 }
 
-/// Only a partition's leader tells (`ReplicaManager.activeProducerState`).
+/// Handles DescribeProducers. Only a partition's leader returns its producers (`ReplicaManager.activeProducerState`).
 pub(super) fn describe_producers(request: wire::DescribeProducersRequest) -> Plan {
     Plan::inquire(Inquiry::DescribeProducers, move |at| {
         let describe = |partition: TopicPartition| {

@@ -1,4 +1,5 @@
-//! Lets only the server's own page in, and programs that are no browser. Any site that a browser has open can send requests to this machine.
+//! Middleware that accepts only same-origin and non-browser requests. Any website open in the user's browser can send requests to this
+//! machine.
 
 use axum::extract::Request;
 use axum::http::header::{HOST, ORIGIN};
@@ -15,22 +16,24 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
     }
 }
 
-/// Why a request is not answered.
+/// Returns the reason for rejecting a request, or `None` if it is allowed.
 fn refusal(headers: &HeaderMap) -> Option<String> {
     let header = |name: &str| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
     let host = header(HOST.as_str()).unwrap_or_default();
-    // Whoever owns a name can point it at this machine, and then the browser takes his page for ours. Nobody owns an address.
+    // Prevent DNS rebinding: an attacker can point a domain at this machine to make their page same-origin. That is not possible with an IP
+    // address.
     if !host.parse::<Authority>().is_ok_and(|host| is_address(host.host())) {
         return Some(format!("found the host {host:?}, expected localhost or an IP address"));
     }
     let origin = header(ORIGIN.as_str());
     if let Some(origin) = origin.filter(|origin| *origin != format!("http://{host}")) {
-        return Some(format!("found a page of {origin}, expected one of http://{host}"));
+        return Some(format!("found the origin {origin}, expected http://{host}"));
     }
-    // Pictures and scripts are asked for without an origin. A link to the page may stand anywhere.
+    // Browsers request images and scripts without an Origin header, so also check Sec-Fetch-Site. Following a link from another site is
+    // allowed.
     let is_from_elsewhere = header("sec-fetch-site").is_some_and(|site| !matches!(&*site, "same-origin" | "none"));
     let is_link = header("sec-fetch-mode").is_some_and(|mode| mode == "navigate");
-    (is_from_elsewhere && !is_link).then(|| format!("found a page of another site, expected one of http://{host}"))
+    (is_from_elsewhere && !is_link).then(|| format!("found a cross-site request, expected one from http://{host}"))
 }
 
 fn is_address(host: &str) -> bool {

@@ -1,4 +1,4 @@
-//! The page over HTTP: its files, the run as it happens, and the commands that it gives.
+//! The HTTP server: serves the page's files, streams the run, and accepts commands.
 
 mod guard;
 pub(super) mod page;
@@ -18,19 +18,19 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// The cluster, as whoever answers a request knows it.
+/// The shared state of the HTTP handlers: a channel to the simulation thread.
 #[derive(Clone)]
 struct Cluster {
     inputs: Sender<Input>,
 }
 
-/// Serves the cluster's page at a port, or at the next one that is free. Returns where.
+/// Starts the HTTP server on `port`, or on the next free port. Returns the bound address.
 pub(super) fn serve(runtime: &Handle, host: IpAddr, port: u16, inputs: Sender<Input>) -> io::Result<SocketAddr> {
     let listener = runtime.block_on(bind(host, port)).map_err(|error| io::Error::new(error.kind(), format!("port {port}: {error}")))?;
     let address = listener.local_addr()?;
     let routes = Router::new().route("/run", get(run::follow)).route("/command", post(command)).fallback(get(page::file));
     let routes = routes.layer(middleware::from_fn(guard::check)).with_state(Cluster { inputs });
-    // Events are small, and none should wait for the next one.
+    // Disable Nagle's algorithm: events are small and should be sent immediately.
     let listener = listener.tap_io(|socket| _ = socket.set_nodelay(true));
     runtime.spawn(async move { axum::serve(listener, routes).await });
     Ok(address)
@@ -45,18 +45,18 @@ async fn bind(host: IpAddr, mut port: u16) -> io::Result<TcpListener> {
     }
 }
 
-/// Gives the cluster a line, and returns its answer once there is one.
+/// Handles `POST /command`: runs one command and responds with its answer when it has finished.
 async fn command(State(cluster): State<Cluster>, line: String) -> (StatusCode, String) {
     let line = line.trim_end();
     if line.contains('\n') {
         return (StatusCode::BAD_REQUEST, format!("found {} lines, expected one command\n", line.lines().count()));
     }
     let (answer, answered) = oneshot::channel();
-    // If the cluster is about to end, nobody takes the line, and the answer says so.
+    // If the cluster is shutting down, the send fails and drops `answer`, which results in a 503 below.
     _ = cluster.inputs.send(Input::Command { line: line.to_owned(), answer });
     match answered.await {
         Ok(Ok(lines)) => (StatusCode::OK, lines.iter().map(|line| format!("{line}\n")).collect()),
         Ok(Err(why)) => (StatusCode::BAD_REQUEST, format!("{why}\n")),
-        Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "the cluster has ended\n".to_owned()),
+        Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "the cluster has shut down\n".to_owned()),
     }
 }

@@ -1,17 +1,17 @@
-//! The files of the page. `cargo xtask` builds them, and puts them into the program with the feature `page`.
+//! Serves the page's static files. `cargo xtask` builds them, and the `page` feature embeds them in the binary.
 
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use std::borrow::Cow;
 
-/// Whether this program has them.
+/// Whether this binary contains the page's files.
 pub(crate) const IS_INSIDE: bool = cfg!(feature = "page") && option_env!("PAGE").is_some();
-/// What a program without them says instead.
+/// The message shown when the binary does not contain the page.
 pub(crate) const MISSING: &str =
-    "The page is not in this program. `cargo xtask serve --kafka` builds one that has it, and so do the releases.";
+    "This binary does not include the web page. Use a release binary, or build one with `cargo xtask serve --kafka`.";
 
-/// Tells the page that there is a cluster, and where it can follow its run.
+/// Replaces `<head>` in `lab.html`. The meta tag gives the page the URL from which it streams the live cluster's run.
 const CLUSTER: &str = r#"<head><meta name="cluster" content="run">"#;
 
 pub(super) async fn file(uri: Uri) -> Response {
@@ -21,7 +21,7 @@ pub(super) async fn file(uri: Uri) -> Response {
         let why = if IS_INSIDE { "There is no such file." } else { MISSING };
         return (StatusCode::NOT_FOUND, format!("{why}\n")).into_response();
     };
-    // Another site could show the page in a frame, and have its buttons clicked.
+    // Prevent clickjacking: other sites must not show the page in a frame.
     let headers = [(CONTENT_TYPE, &*kind), (CACHE_CONTROL, "no-cache"), (CONTENT_SECURITY_POLICY, "frame-ancestors 'self'")];
     if path != "lab.html" {
         return (headers, content.into_owned()).into_response();
@@ -29,10 +29,10 @@ pub(super) async fn file(uri: Uri) -> Response {
     (headers, String::from_utf8_lossy(&content).replacen("<head>", CLUSTER, 1)).into_response()
 }
 
-/// A file with its media type.
+/// Returns the media type and the contents of an embedded file.
 #[cfg(feature = "page")]
 fn read(path: &str) -> Option<(String, Cow<'static, [u8]>)> {
-    /// With the profile `dev`, the program reads them from this folder each time.
+    /// The embedded files. In the `dev` profile they are read from this folder on every request instead.
     #[derive(rust_embed::Embed)]
     #[folder = "$PAGE"]
     #[allow_missing = true]

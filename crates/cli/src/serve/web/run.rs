@@ -1,4 +1,5 @@
-//! `GET /run`: the run as it happens. A reader asks for more only once the last part is on its way, so a slow one costs no memory.
+//! `GET /run`: streams the run as server-sent events. The next part is fetched only after the previous one is sent, so a slow subscriber
+//! uses no extra memory.
 
 use super::Cluster;
 use crate::serve::live::{Input, News};
@@ -16,25 +17,27 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
-/// How often a reader asks for news.
+/// How often each subscriber polls the simulation thread for updates.
 const PACE: Duration = Duration::from_millis(50);
-/// It is told each time what clients and people did, but that only time has passed just once in so many times.
+/// New commands are sent on every poll. If only the time has advanced, it is sent on every fifth poll.
 const TIME: u64 = 5;
-/// How often it gets the hash of the state, to compare its own with. A large state takes long to hash, so it is rarer: one hundredth of the time.
+/// The minimum interval between state hashes, which the subscriber compares with its own.
 const STATE: Duration = Duration::from_secs(5);
+/// The next state hash waits this many times as long as the last one took, so that hashing a large state uses at most 1% of the time.
 const SHARE: u32 = 100;
-/// How long a browser waits before it connects again.
+/// How long a browser waits before it reconnects.
 const RETRY: Duration = Duration::from_millis(500);
 
+/// The state of one `GET /run` stream.
 struct Reader {
     inputs: Sender<Input>,
     bookmark: Option<Bookmark>,
     pace: Interval,
     asked: u64,
     state_due: Instant,
-    /// Where clients find each broker, as the reader knows it.
+    /// The broker addresses that were last sent to the subscriber.
     brokers: String,
-    /// When the run begins, as the reader knows it.
+    /// The start time of the recording that was last sent to the subscriber.
     begins_at: Micros,
 }
 
@@ -48,7 +51,7 @@ pub(super) async fn follow(State(cluster): State<Cluster>, headers: HeaderMap) -
 }
 
 impl Reader {
-    /// Waits for news. There are none after the cluster has ended.
+    /// Waits for the next events to send. Returns `None` after the cluster has shut down.
     async fn next(mut self) -> Option<(Vec<Event>, Reader)> {
         loop {
             self.pace.tick().await;
@@ -70,7 +73,7 @@ impl Reader {
             let run = Event::default().event(kind).id(bookmark.to_string()).retry(RETRY).data(format!("{text}{reached}"));
             let state = state.map(|state| Event::default().event("state").data(format!("{reached} {state:016x}")));
             let ports = are_new.then(|| Event::default().event("brokers").data(&brokers));
-            // A long run begins with a stored world, and whoever follows it may forget what was before, too.
+            // When the server discards old history, notify the subscriber so that it can discard that history too.
             let forgets = (begins_at != self.begins_at)
                 .then(|| Event::default().event("forgotten").data(When { at: begins_at, steps: None }.to_string()));
             (self.brokers, self.begins_at) = (brokers, begins_at);

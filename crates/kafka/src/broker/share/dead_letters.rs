@@ -1,4 +1,5 @@
-//! The dead-letter queue (KIP-1191): what a share group has given up is written to a topic before it is forgotten (ShareGroupDLQStateManager).
+//! The dead-letter queue (KIP-1191): records that a share group gives up on are written to a topic before they are archived
+//! (`ShareGroupDLQStateManager`).
 
 use super::Broker;
 use super::retries::Retries;
@@ -15,7 +16,7 @@ use std::rc::Rc;
 
 const TIMEOUT: Micros = 30 * SECOND;
 
-/// Records on their way to the queue.
+/// A range of records being written to the dead-letter topic.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Letter {
     key: ShareKey,
@@ -30,7 +31,7 @@ pub(super) struct DeadLetters {
 }
 
 impl Broker {
-    /// Writes records to the group's dead-letter topic. If that can't be, they are given up without a trace.
+    /// Writes records to the group's dead-letter topic. If that is not possible, they are archived without being written.
     pub(super) fn send_dead_letter(&mut self, now: Micros, key: &ShareKey, batch: StateBatch, attempts: u32, out: &mut Effects) {
         let letter = Letter { key: key.clone(), batch, attempts };
         let Some(topic) = self.dead_letter_topic(&key.group) else { return self.bury(now, &letter, out) };
@@ -74,7 +75,8 @@ impl Broker {
         (is_enabled && !name.starts_with("__") && name.starts_with(&*settings.dead_letter_prefix)).then_some(topic)
     }
 
-    /// The records as the queue gets them: only their headers tell what they were, unless the group wants copies.
+    /// Builds the records for the dead-letter topic. They have no key or value unless the group enables copying; in Kafka, headers identify
+    /// the originals.
     fn dead_records(&self, now: Micros, letter: &Letter) -> Vec<Record> {
         let copies = self.group_config(&letter.key.group, "errors.deadletterqueue.copy.record.enable");
         let copies = copies.is_some_and(|value| value.eq_ignore_ascii_case("true"));
@@ -99,7 +101,7 @@ impl Broker {
         }
     }
 
-    /// The leader of a dead-letter topic has answered.
+    /// Handles the reply to a Produce request for a dead-letter topic.
     pub(in crate::broker) fn on_dead_letter_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let Some(letter) = self.share.dead_letters.sent.remove(&reply.call) else { return };
         let error = match &reply.result {
@@ -118,7 +120,7 @@ impl Broker {
         self.arm_share(out);
     }
 
-    /// The group is done with the records.
+    /// Archives the records and writes the new state to the share coordinator.
     fn bury(&mut self, now: Micros, letter: &Letter, out: &mut Effects) {
         let Some(shared) = self.share.partitions.get_mut(&letter.key) else { return };
         let changes = shared.archive(letter.batch.first, letter.batch.last);

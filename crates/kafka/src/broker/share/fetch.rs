@@ -1,5 +1,5 @@
-//! Handing out records and taking answers for them: sessions of members, ShareFetch and ShareAcknowledge (SharePartitionManager,
-//! DelayedShareFetch).
+//! Share sessions, and the ShareFetch and ShareAcknowledge requests that acquire and acknowledge records (`SharePartitionManager`,
+//! `DelayedShareFetch`).
 
 use super::states::Write;
 use super::{Broker, respond};
@@ -17,28 +17,28 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// A group and one of its members.
+/// A group id and a member id.
 pub(super) type SessionKey = (Rc<str>, Rc<str>);
 
-/// A member's connection, with which it keeps what it has acquired (ShareSession).
+/// A member's share session (`ShareSession`). When its connection closes, the member's acquired records are released.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Session {
     connection: u64,
     /// The epoch of the next request.
     epoch: i32,
-    /// What it fetches.
+    /// The partitions that the member fetches.
     partitions: BTreeSet<IdPartition>,
 }
 
-/// A request that waits for records, or for its answers to be written.
+/// A share request that waits for records, or for its acknowledgements to be written.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Open {
     member: SessionKey,
-    /// How many writes are under way.
+    /// The number of state writes in flight.
     writing: usize,
     acknowledged: Vec<PartitionError>,
     fetch: Option<Fetching>,
-    /// Whether the session ends with it.
+    /// Whether this request closes the session.
     closes: bool,
 }
 
@@ -120,7 +120,7 @@ impl Broker {
         Ok(())
     }
 
-    // ---- the members' answers
+    // ---- acknowledgements
 
     fn take_answers(&mut self, now: Micros, ticket: Ticket, member: &SessionKey, answers: &Acknowledgements, out: &mut Effects) {
         let limits = self.share_limits(&member.0);
@@ -158,7 +158,7 @@ impl Broker {
         }
     }
 
-    /// States which records were delivered too often.
+    /// Reports the records that reached the delivery count limit.
     fn tell_given_up(&self, key: &ShareKey, changes: &[StateBatch], limit: i32, out: &mut Effects) {
         let is_given_up =
             |batch: &&StateBatch| matches!(batch.state, RecordState::Archiving | RecordState::Archived) && batch.delivery_count >= limit;
@@ -167,7 +167,7 @@ impl Broker {
         }
     }
 
-    /// Changes are with the share coordinator, or couldn't be written.
+    /// Handles the result of writing state changes to the share coordinator.
     pub(super) fn shares_written(
         &mut self,
         now: Micros,
@@ -214,9 +214,9 @@ impl Broker {
         }
     }
 
-    // ---- members that go
+    // ---- ending sessions
 
-    /// A client has closed its connection, or died: what it held is free at once.
+    /// Ends the share sessions of a closed connection, which releases their acquired records immediately.
     pub(in crate::broker) fn end_share_sessions(&mut self, now: Micros, connection: u64, out: &mut Effects) {
         let ended = self.share.sessions.iter().filter(|(_, session)| session.connection == connection).map(|(member, _)| member.clone());
         for member in ended.collect::<Vec<_>>() {
@@ -225,7 +225,7 @@ impl Broker {
         }
     }
 
-    /// This broker stops, and closes its connections first.
+    /// Ends all share sessions at shutdown, because a stopping broker closes its connections first.
     pub(in crate::broker) fn end_all_share_sessions(&mut self, now: Micros, out: &mut Effects) {
         for member in self.share.sessions.keys().cloned().collect::<Vec<_>>() {
             self.end_session(now, &member, out);
@@ -248,11 +248,11 @@ impl Broker {
                 self.write_state(now, key, changes, true, None, out);
             }
         }
-        // The next member to come begins with what the share coordinator knows, for instance another start offset.
+        // Drop the cached partitions, so that the next member starts from the share coordinator's state, which may have a new start offset.
         if !self.share.sessions.keys().any(|(group, _)| *group == member.0) {
             for key in &keys {
                 let Some(shared) = self.share.partitions.remove(key) else { continue };
-                // Members whose session ended unnoticed lose what they had as well.
+                // Members whose session ended unnoticed also lose their acquired records.
                 for (offset, member, _) in shared.held() {
                     self.tell_shared(key, Some(member), offset, offset, ShareChange::MemberGone, out);
                 }
@@ -260,7 +260,7 @@ impl Broker {
         }
     }
 
-    /// Takes back records that were locked for too long.
+    /// Releases the records whose acquisition lock has expired.
     pub(super) fn expire_locks(&mut self, now: Micros, out: &mut Effects) {
         let due = self.share.partitions.iter().filter(|(_, shared)| shared.next_lock().is_some_and(|at| at <= now));
         for key in due.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
@@ -280,7 +280,7 @@ impl Broker {
 
     // ---- records
 
-    /// Begins to read the state of a partition that no member has read here yet.
+    /// Starts loading a share partition's state from the share coordinator, unless this broker already has the share partition.
     fn open_share_partition(&mut self, now: Micros, key: ShareKey, out: &mut Effects) {
         let Some(replica) = self.replicas.get(&key.partition).filter(|r| r.leader().is_some() && r.topic_id == key.topic_id) else {
             return;
@@ -292,7 +292,7 @@ impl Broker {
         }
     }
 
-    /// The share coordinator has told the state of a partition, or refused to.
+    /// Initializes a share partition from the share coordinator's response, or fails the group's pending fetches on an error.
     pub(super) fn load_share_partition(
         &mut self,
         now: Micros,
@@ -329,7 +329,7 @@ impl Broker {
         self.complete_share_fetches(now, &key.partition, out);
     }
 
-    /// Where a group begins that has never read a partition (`share.auto.offset.reset`).
+    /// The start offset for a group that has never read the partition (`share.auto.offset.reset`).
     fn first_share_offset(&self, now: Micros, key: &ShareKey) -> Result<i64, ErrorCode> {
         let latest = || self.offset_of(&key.partition, -1, OffsetQuery::Latest, Isolation::HighWatermark);
         let offset = match self.group_config(&key.group, "share.auto.offset.reset") {
@@ -347,7 +347,7 @@ impl Broker {
         Ok(offset)
     }
 
-    /// Looks again at the fetches that wait for a partition.
+    /// Tries to complete the share fetches that wait for a partition.
     pub(in crate::broker) fn complete_share_fetches(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let waiting = self.share.open.iter().filter(|(_, open)| open.waits_for(partition)).map(|(ticket, _)| *ticket);
         for ticket in waiting.collect::<Vec<_>>() {
@@ -362,7 +362,7 @@ impl Broker {
         }
     }
 
-    /// Why this broker can't hand out records of a partition, if so.
+    /// The error that prevents this broker from serving a partition, if any.
     fn share_error(&self, partition: &TopicPartition, topic_id: TopicId) -> Option<ErrorCode> {
         match self.replicas.get(partition) {
             None => Some(self.missing_error(partition)),
@@ -372,7 +372,7 @@ impl Broker {
         }
     }
 
-    /// Answers a fetch if there are enough records for it, or with what there is when it `must` be answered.
+    /// Completes a share fetch if enough records are available. With `must`, completes it with whatever is available.
     fn try_share_fetch(&mut self, now: Micros, ticket: Ticket, must: bool, out: &mut Effects) {
         let Some(fetch) = self.share.open.get(&ticket).and_then(|open| open.fetch.as_ref()).filter(|fetch| fetch.records.is_none()) else {
             return;
@@ -380,7 +380,7 @@ impl Broker {
         let (request, failed) = (fetch.request.clone(), fetch.failed.clone());
         let (limits, isolation) = (self.share_limits(&request.group), self.share_isolation(&request.group));
         let (mut records, mut readable) = (Vec::new(), Vec::new());
-        // Each fetch begins with another partition (PartitionRotateStrategy).
+        // Each fetch starts at a different partition (`PartitionRotateStrategy`).
         let turn = usize::try_from(request.session_epoch).unwrap_or(0) % request.partitions.len().max(1);
         for (partition, topic_id) in request.partitions.iter().cycle().skip(turn).take(request.partitions.len()) {
             let known = failed.iter().find(|(of, _)| of == partition).map(|(_, error)| *error);

@@ -1,4 +1,4 @@
-//! Heartbeats of share groups' members, and start offsets set from outside. Both answer once everything they need is written.
+//! Share group heartbeats, and admin requests that alter or delete start offsets. Responses are sent once the resulting state is written.
 
 use super::{Answer, Broker, group_config, respond};
 use crate::broker::coordinator::{OFFSETS_TOPIC, WrittenFor};
@@ -15,14 +15,14 @@ use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// A response that waits until share coordinators know some partitions, and then until the group is written.
+/// A response that waits for share coordinators to initialize or delete partition state, and then for the group to be written.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Initializing {
     pub(super) ticket: Ticket,
     pub(super) group: Rc<str>,
     pub(super) waits_for: Vec<IdPartition>,
     pub(super) response: Result<ShareResponse, ErrorCode>,
-    /// Whether the group goes when their states have gone.
+    /// Whether to delete the group once the state of its partitions is deleted.
     pub(super) deletes_group: bool,
 }
 
@@ -47,7 +47,7 @@ impl Broker {
         let beaten = match self.coordinated(group) {
             // GroupCoordinatorService.throwIfShareGroupHeartbeatRequestIsInvalid
             _ if !is_complete || group.is_empty() || member_id.is_empty() => Err(ErrorCode::InvalidRequest),
-            // A group has one type, even without members.
+            // A group keeps its type even when it is empty.
             Ok(_) if self.groups.group(group).is_some() => Err(ErrorCode::GroupIdNotFound),
             Ok(partition) => self.share.groups.heartbeat(now, partition, &beat, &self.image, &config),
             Err(error) => Err(error),
@@ -106,7 +106,7 @@ impl Broker {
         self.ask_state(now, ShareRequest::InitializeState { key, state_epoch, start_offset: offset }, 0, out);
     }
 
-    /// Deletes the states of a topic and, without one, the group itself.
+    /// Deletes the group's state for `topic`. If `topic` is `None`, deletes all of its state and the group itself.
     pub(super) fn on_delete_share_offsets(
         &mut self,
         now: Micros,
@@ -142,7 +142,7 @@ impl Broker {
         self.write(now, &partition, &RecordBatch::new([tombstone]), WrittenFor::Share(Some(answer)), out);
     }
 
-    /// A share coordinator knows a partition now or, if it `is_deleted`, no longer; or it couldn't be told.
+    /// Handles the result of initializing a partition's state at the share coordinator, or of deleting it if `is_deleted`.
     pub(super) fn state_settled(
         &mut self,
         now: Micros,
@@ -181,7 +181,7 @@ impl Broker {
         }
     }
 
-    /// Removes members whose session is over.
+    /// Removes members whose session has expired.
     pub(super) fn expire_share_members(&mut self, now: Micros, out: &mut Effects) {
         let mut facts = Vec::new();
         let changed = self.share.groups.expire(now, &mut facts);
@@ -193,7 +193,7 @@ impl Broker {
         }
     }
 
-    /// Writes a group as it is now, and then answers.
+    /// Writes the group's current state, and sends the response in `answer`, if any, once the write is committed.
     pub(super) fn store_share_group(
         &mut self,
         now: Micros,

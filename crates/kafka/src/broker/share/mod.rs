@@ -1,5 +1,5 @@
-//! A broker's part in share groups (KIP-932): it hands out records of the partitions it leads (SharePartitionManager), coordinates groups, and
-//! keeps the states of share partitions as their share coordinator.
+//! Share groups on a broker (KIP-932): it delivers records of the partitions it leads (`SharePartitionManager`), coordinates groups, and
+//! stores share partition state as a share coordinator.
 
 mod dead_letters;
 mod fetch;
@@ -19,14 +19,14 @@ use crate::record::TopicPartition;
 use crate::record::share::ShareKey;
 use crate::share::coordinator::ShareCoordinator;
 use crate::share::partition::{ShareLimits, SharePartition};
-use crate::timer::{Alarm, BrokerTimer};
 use crate::sim::network::Ticket;
 use crate::sim::{MILLISECOND, Micros, SortedMap};
+use crate::timer::{Alarm, BrokerTimer};
 use serde::{Deserialize, Serialize};
 pub(super) use states::{Answer, written};
 use std::rc::Rc;
 
-/// The brokers' configuration of share groups; a group may have its own.
+/// The broker-level configuration of share groups. A group's own configuration overrides it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareSettings {
     pub group: ShareGroupConfig,
@@ -48,14 +48,14 @@ pub struct ShareSettings {
     pub creates_dead_letter_topics: bool,
 }
 
-/// What a broker keeps for share groups.
+/// A broker's state for share groups.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Share {
-    /// The groups it coordinates.
+    /// The share groups that this broker coordinates.
     pub groups: ShareGroups,
-    /// The partitions it leads, as each group reads them.
+    /// The delivery state, per group, of the partitions that this broker leads.
     pub partitions: SortedMap<ShareKey, SharePartition>,
-    /// The states it keeps.
+    /// The share partition state that this broker stores as a share coordinator.
     pub coordinator: ShareCoordinator,
     sessions: SortedMap<fetch::SessionKey, fetch::Session>,
     open: SortedMap<Ticket, fetch::Open>,
@@ -101,7 +101,7 @@ impl Broker {
         self.arm_share(out);
     }
 
-    /// Sets the one timer of everything that concerns share groups.
+    /// Sets the single share group timer to the earliest pending deadline.
     fn arm_share(&mut self, out: &mut Effects) {
         let share = &mut self.share;
         let locks = share.partitions.values().filter_map(SharePartition::next_lock).min();
@@ -114,22 +114,22 @@ impl Broker {
         }
     }
 
-    /// A partition has another leader than this broker: whoever waits for its records is told, and they are handed out from elsewhere.
+    /// Drops the share state of a partition that this broker no longer leads, and completes the share fetches waiting for it.
     pub(super) fn share_leadership_lost(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         match &*partition.topic {
             super::coordinator::OFFSETS_TOPIC => self.share.groups.resign(partition.partition),
             states::STATE_TOPIC => self.share.coordinator.resign(partition.partition),
             _ => {}
         }
-        // A broker that is about to stop keeps what members hold, to give it back with its last write (`ReplicaManager.applyLocalFollowersDelta`
-        // tells nobody of partitions that it only stops to follow).
+        // A broker in controlled shutdown keeps the acquired records, so that its last write can release them
+        // (`ReplicaManager.applyLocalFollowersDelta` sends no notification for partitions that it only stops following).
         if self.state != BrokerState::ControlledShutdown {
             self.share.partitions.retain(|key, _| key.partition != *partition);
         }
         self.complete_share_fetches(now, partition, out);
     }
 
-    /// This broker begins to lead a partition.
+    /// Loads share groups or share state when this broker becomes the leader of an internal partition that stores them.
     pub(super) fn share_leadership_won(&mut self, now: Micros, partition: &TopicPartition, out: &mut Effects) {
         let is_offsets = *partition.topic == *super::coordinator::OFFSETS_TOPIC;
         if !is_offsets && *partition.topic != *states::STATE_TOPIC {
@@ -147,7 +147,7 @@ impl Broker {
         }
     }
 
-    /// Forgets what groups have done with a deleted topic.
+    /// Deletes the share group state of a deleted topic.
     pub(super) fn forget_shared(&mut self, now: Micros, topic: &str, out: &mut Effects) {
         for group in self.share.groups.forget_topic(topic) {
             self.store_share_group(now, &group, None, out);
@@ -157,7 +157,7 @@ impl Broker {
         }
     }
 
-    /// What a group's configuration allows, or else the brokers'.
+    /// A group's limits, from its own configuration or else from the broker's.
     pub fn share_limits(&self, group: &Rc<str>) -> ShareLimits {
         let settings = &self.settings.share;
         let own = |name: &str| self.group_config(group, name);
@@ -182,14 +182,14 @@ impl Broker {
         self.image.configs.get(&ConfigResource::Group(group.clone()))?.get(name).map(|value| &**value)
     }
 
-    /// States what became of neighbouring records.
+    /// Reports a state change of the records at offsets `first..=last`.
     fn tell_shared(&self, key: &ShareKey, member: Option<&Rc<str>>, first: i64, last: i64, change: ShareChange, out: &mut Effects) {
         let (group, partition) = (key.group.clone(), key.partition.clone());
         out.fact(Fact::RecordsShared { group, partition, first_offset: first, last_offset: last, member: member.cloned(), change });
     }
 }
 
-/// A group's own configuration, or else the brokers'.
+/// A group's configuration, with the broker's settings as defaults.
 fn group_config(image: &crate::metadata::MetadataImage, settings: &ShareGroupConfig, group: &Rc<str>) -> ShareGroupConfig {
     let own = image.configs.get(&ConfigResource::Group(group.clone()));
     let micros = |name: &str, otherwise: Micros| {

@@ -1,4 +1,4 @@
-//! Requests to be sent again, after pauses that double (ExponentialBackoffManager).
+//! A retry queue with exponential backoff (`ExponentialBackoffManager`).
 
 use crate::sim::{Micros, SECOND};
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ impl<T> Default for Retries<T> {
 }
 
 impl<T> Retries<T> {
-    /// Returns `what` if there were too many attempts already.
+    /// Schedules a retry. Returns the item as the error if it has reached `MAX_ATTEMPTS`.
     pub(super) fn add(&mut self, now: Micros, attempts: u32, what: T) -> Result<(), T> {
         if attempts >= MAX_ATTEMPTS {
             return Err(what);
@@ -32,7 +32,7 @@ impl<T> Retries<T> {
         Ok(())
     }
 
-    /// Takes what is due, each with its number of attempts.
+    /// Removes and returns the items that are due, each with its attempt count.
     pub(super) fn take_due(&mut self, now: Micros) -> Vec<(T, u32)> {
         let (due, later) = std::mem::take(&mut self.0).into_iter().partition(|retry| retry.at <= now);
         self.0 = later;

@@ -1,5 +1,5 @@
-//! States of share partitions: what leaders ask of share coordinators (PersisterStateManager), and what this broker keeps as one itself
-//! (ShareCoordinatorService).
+//! Share partition state: a leader's requests to share coordinators (`PersisterStateManager`), and this broker's own role as a share
+//! coordinator (`ShareCoordinatorService`).
 
 use super::groups::Initializing;
 use super::retries::Retries;
@@ -22,20 +22,20 @@ pub(super) const STATE_TOPIC: &str = "__share_group_state";
 /// A response that waits until a coordinator's record is committed.
 pub(in crate::broker) type Answer = (Ticket, Result<ShareResponse, ErrorCode>);
 
-/// Changes on their way to a share coordinator.
+/// State changes that are being written to a share coordinator.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Write {
     pub(super) key: ShareKey,
     pub(super) changes: Vec<StateBatch>,
-    /// Whether they take effect only once they are written.
+    /// Whether the changes take effect only after they are written.
     pub(super) changing: bool,
-    /// The member's request that waits for them.
+    /// The member's request that waits for this write, if any.
     pub(super) ticket: Option<Ticket>,
 }
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct States {
-    /// How often each request has been sent.
+    /// The attempt count of each in-flight request.
     asked: SortedMap<CallId, u32>,
     pub(super) retries: Retries<ShareRequest>,
     next_write: u64,
@@ -46,7 +46,7 @@ pub(super) struct States {
 impl Broker {
     // ---- as a leader
 
-    /// Asks the share coordinator that holds the state. If the topic with the states is missing, it gets created.
+    /// Sends a request to the share coordinator that owns the key. If the state topic is missing, requests its creation and retries.
     pub(super) fn ask_state(&mut self, now: Micros, request: ShareRequest, attempts: u32, out: &mut Effects) {
         let (ShareRequest::InitializeState { key, .. }
         | ShareRequest::DeleteState { key }
@@ -123,7 +123,8 @@ impl Broker {
         }
     }
 
-    /// Writes changes of a partition. With `changing` they take effect only then. The request of `ticket` waits for them.
+    /// Writes a share partition's state changes. With `changing`, they take effect only after the write. The request of `ticket` waits for
+    /// the write.
     pub(super) fn write_state(
         &mut self,
         now: Micros,
@@ -171,7 +172,7 @@ impl Broker {
         self.store_state(now, partition, key, Some(state), Some((ticket, Ok(response))), out);
     }
 
-    /// Keeps a state, or none for a deleted topic or group.
+    /// Writes a share partition's state to the state topic. `None` deletes the state, for a deleted topic or group.
     pub(super) fn store_state(
         &mut self,
         now: Micros,
@@ -189,7 +190,7 @@ impl Broker {
     }
 }
 
-/// A coordinator's record is committed, or can't be: gives the response that waited for it.
+/// Sends the response that waited for a coordinator's record, once the record is committed or the write has failed.
 pub(in crate::broker) fn written(result: Result<(), ErrorCode>, answer: Option<Answer>, out: &mut Effects) {
     if let Some((ticket, response)) = answer {
         respond(ticket, result.map_err(coordinator_error).and(response), out);

@@ -1,4 +1,4 @@
-//! What administrators can ask of the controller of a ZooKeeper cluster (ZkAdminManager, AdminZkClient).
+//! Admin requests to the controller in ZooKeeper mode (`ZkAdminManager`, `AdminZkClient`).
 
 use super::controller::ZkController;
 use super::partitions::Strategy;
@@ -58,7 +58,7 @@ impl ZkController {
             return Err(ErrorCode::InvalidTopicException.into());
         }
         check_configs(&ConfigResource::Topic(topic.topic.clone()), None, &topic.configs, &self.settings.server)?;
-        // Nobody chose the configuration of an internal topic.
+        // The user did not choose an internal topic's configuration, so don't warn about it.
         if !is_internal(&topic.topic) {
             say_not_simulated(config::Scope::Topic, &topic.configs, out);
         }

@@ -1,5 +1,5 @@
-//! The controller's requests to each broker: one at a time, repeated until the broker responds or is gone
-//! (ControllerChannelManager.RequestSendThread).
+//! The controller's requests to each broker, sent one at a time and retried until the broker responds or is gone
+//! (`ControllerChannelManager.RequestSendThread`).
 
 use super::controller::Event;
 use crate::broker::Broker;
@@ -7,15 +7,15 @@ use crate::effect::{self, CallId, Effects, Reply};
 use crate::errors::ErrorCode;
 use crate::protocol::zk::{Control, ControlRequest};
 use crate::protocol::{Request, Response};
-use crate::timer::{BrokerTimer, ZkTimer};
 use crate::sim::{MILLISECOND, Micros, NodeId};
+use crate::timer::{BrokerTimer, ZkTimer};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The pause before an unanswered request is repeated.
+/// The delay before a request without a response is retried.
 const RETRY_PAUSE: Micros = 100 * MILLISECOND;
 
-/// The requests that wait for a broker.
+/// The queue of controller requests for one broker.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Channel {
     queue: VecDeque<ControlRequest>,
@@ -40,7 +40,7 @@ impl Broker {
         }
     }
 
-    /// A broker responded to the controller, or can't be reached.
+    /// Handles a broker's response to a controller request, or schedules a retry if there was none.
     pub(in crate::broker) fn on_control_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let broker = reply.from.0;
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };

@@ -9,17 +9,17 @@ use crate::metadata::MetadataImage;
 use crate::metadata::registration::NO_LEADER;
 use crate::protocol::zk::{Seen, ZkRequest, ZkResponse};
 use crate::protocol::{Request, Response};
+use crate::sim::{MILLISECOND, Micros, SECOND};
 use crate::timer::{BrokerTimer, ZkTimer};
 use crate::zookeeper::ZOOKEEPER;
-use crate::sim::{MILLISECOND, Micros, SECOND};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The longest pause before a client connects again (ZooKeeper's ClientCnxn).
+/// The delay before a client reconnects: the maximum in ZooKeeper's `ClientCnxn`.
 const RECONNECT_PAUSE: Micros = SECOND;
-/// How long a broker takes to notice that its session expired, and to stop what depends on it (KafkaController.Expire).
+/// How long a broker takes to handle the expiry of its session before it reconnects (`KafkaController.Expire`).
 const EXPIRED_PAUSE: Micros = 500 * MILLISECOND;
-/// The pause before a write without a response is repeated.
+/// The delay before a write without a response is retried.
 const RETRY_PAUSE: Micros = 100 * MILLISECOND;
 /// How long a process takes to end after it closed its session.
 const END_PAUSE: Micros = 50 * MILLISECOND;
@@ -32,7 +32,7 @@ pub struct ZkSettings {
     pub controlled_shutdown_max_retries: i32,
     pub controlled_shutdown_retry_backoff: Micros,
     pub leader_imbalance_per_broker_percentage: i32,
-    /// For the time that this broker is the controller.
+    /// The settings that apply while this broker is the controller.
     pub controller: ControllerSettings,
 }
 
@@ -40,7 +40,7 @@ pub struct ZkSettings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Link {
     Down,
-    /// It asks for a new session, or for its previous one.
+    /// The client is requesting a new session or resuming its previous one.
     Connecting,
     Connected,
 }
@@ -49,17 +49,17 @@ enum Link {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ZkClient {
     pub settings: ZkSettings,
-    /// 0 if there is none.
+    /// The ZooKeeper session id, or 0 if there is no session.
     pub session: u64,
     /// The controller that sent the last UpdateMetadata, or -1.
     pub controller_id: i32,
-    /// The highest controller epoch that it has seen.
+    /// The highest controller epoch that the broker has seen.
     pub controller_epoch: i32,
     /// The controller's state, if this broker is the controller.
     pub active: Option<Box<ZkController>>,
     /// A delay at the first start, which makes sure that the same broker always becomes the controller.
     pub delay: Micros,
-    /// The controlled shutdown is complete, and the broker serves no more requests.
+    /// Whether the controlled shutdown is complete, so that the broker serves no more requests.
     pub closing: bool,
     pub(super) shutdown_retries: i32,
     link: Link,
@@ -145,7 +145,7 @@ impl Broker {
         }
     }
 
-    /// Handles ZooKeeper's response, or its absence.
+    /// Handles ZooKeeper's response, or a connection failure.
     pub(in crate::broker) fn on_zk_reply(&mut self, now: Micros, reply: &Reply, out: &mut Effects) {
         let Request::Zk(request) = &*reply.request else { return };
         let Some(zk) = &mut self.zk else { return };
@@ -223,7 +223,8 @@ impl Broker {
         }
     }
 
-    /// Connects again with the same session.
+    /// Handles a request that got no response: reconnects with the same session, retries the request, or exits if the session was being
+    /// closed.
     fn on_zk_lost(&mut self, now: Micros, request: &ZkRequest, out: &mut Effects) {
         let Some(zk) = &mut self.zk else { return };
         match request {

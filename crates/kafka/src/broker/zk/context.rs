@@ -1,5 +1,5 @@
-//! What the controller knows about the cluster, and the requests that its decisions lead to (ControllerContext,
-//! ControllerBrokerRequestBatch).
+//! The ZooKeeper controller's view of the cluster, and the batching of its requests to brokers (`ControllerContext`,
+//! `ControllerBrokerRequestBatch`).
 
 use super::controller::ZkController;
 use crate::fact::Fact;
@@ -12,7 +12,7 @@ use crate::sim::network::Ticket;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The consequences of one event. They become visible once ZooKeeper has accepted the writes.
+/// The effects of one controller event. They are applied once ZooKeeper has accepted the writes.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Plan {
     pub(super) writes: Vec<ZkWrite>,
@@ -44,7 +44,7 @@ impl ZkController {
         self.image.partition(partition)
     }
 
-    /// The partition, once its state node exists.
+    /// The partition's registration, if its state node exists in ZooKeeper.
     pub(super) fn state(&self, partition: &TopicPartition) -> Option<&Rc<PartitionRegistration>> {
         self.partition(partition).filter(|p| p.partition_epoch != NO_STATE)
     }
@@ -104,7 +104,7 @@ impl ZkController {
         if before.leader_epoch != leader_epoch {
             let unclean = recovery == LeaderRecoveryState::Recovering && !before.isr.contains(&leader);
             let (partition, mut from) = (partition.clone(), before.leader);
-            // If one event takes a partition's leader away and elects another, the leader has changed only once.
+            // If one event removes a partition's leader and elects another, report a single leader change.
             self.plan.facts.retain(|fact| match fact {
                 Fact::LeaderElected { partition: p, from: first, .. } if *p == partition => {
                     from = *first;
@@ -129,7 +129,7 @@ impl ZkController {
         Some(PartitionState { partition: partition.clone(), topic_id, registration: self.state(partition)?.clone() })
     }
 
-    /// Adds a partition to the LeaderAndIsr requests of these brokers, and to everyone's UpdateMetadata.
+    /// Adds a partition to the LeaderAndIsr requests for these brokers, and to the UpdateMetadata request for all brokers.
     pub(super) fn tell_leader_and_isr(&mut self, brokers: &[i32], partition: &TopicPartition) {
         let Some(state) = self.state_of(partition) else { return };
         for broker in brokers {
@@ -147,7 +147,7 @@ impl ZkController {
         self.tell_metadata(partition);
     }
 
-    /// Adds a partition to everyone's UpdateMetadata.
+    /// Adds a partition to the UpdateMetadata request for all brokers.
     pub(super) fn tell_metadata(&mut self, partition: &TopicPartition) {
         if !self.batch.update.contains(partition) {
             self.batch.update.push(partition.clone());

@@ -1,5 +1,5 @@
-//! The controller of a ZooKeeper cluster, which lives in one of the brokers and handles one event at a time (KafkaController). Both the
-//! consequences of an event and the next event wait until ZooKeeper has accepted the writes.
+//! The controller in ZooKeeper mode, which runs inside one of the brokers and handles one event at a time (`KafkaController`). An event's
+//! effects and the next event both wait until ZooKeeper has accepted the event's writes.
 
 use super::channel::Channel;
 use super::context::{Batch, Plan};
@@ -16,9 +16,9 @@ use crate::metadata::znodes::ZkWrite;
 use crate::protocol::zk::ZkRequest;
 use crate::protocol::{AdminRequest, AlterPartitionItem, AlteredPartition, BrokerEpoch, Request, Response};
 use crate::record::{Topic, TopicPartition};
-use crate::timer::{BrokerTimer, ZkTimer};
 use crate::sim::network::Ticket;
 use crate::sim::{Micros, SECOND, SortedMap};
+use crate::timer::{BrokerTimer, ZkTimer};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -26,7 +26,7 @@ use std::rc::Rc;
 /// How long after its election a controller first checks for leaders that aren't the preferred ones.
 const FIRST_BALANCE: Micros = 5 * SECOND;
 
-/// What the controller's thread handles (ControllerEvent).
+/// An event in the controller's queue (`ControllerEvent`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) enum Event {
     /// This broker has just been elected.
@@ -35,20 +35,20 @@ pub(super) enum Event {
     BrokerChange { image: Rc<MetadataImage> },
     /// Brokers notified the controller that a log directory failed.
     LogDirsFailed { brokers: Vec<i32> },
-    /// A broker responded to LeaderAndIsr: some replicas are in failed log directories, others are `well`.
+    /// A broker responded to LeaderAndIsr. `failed` lists its replicas in failed log directories, `healthy` those without an error.
     Replicas { broker: i32, failed: Vec<TopicPartition>, well: Vec<TopicPartition> },
     /// It is time to check for leaders that aren't the preferred ones.
     Balance,
     /// A broker or an administrator sent a request.
     Request { ticket: Ticket, request: Rc<Request> },
-    /// A broker deleted replicas, as StopReplica told it.
+    /// A broker deleted replicas in response to StopReplica.
     Deleted { broker: i32, partitions: Vec<TopicPartition> },
 }
 
 /// The state of a broker that is the controller.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ZkController {
-    /// The broker that it lives in.
+    /// The id of the broker that runs this controller.
     pub id: i32,
     pub epoch: i32,
     /// Live brokers, topics, partitions and configurations.
@@ -173,7 +173,7 @@ impl Broker {
         self.run_controller(now, out);
     }
 
-    /// Makes the consequences of an event visible.
+    /// Applies the effects of the current event: reports its facts, and sends its requests and responses.
     fn carry_out(&mut self, now: Micros, out: &mut Effects) {
         let Some(active) = self.zk.as_mut().and_then(|zk| zk.active.as_mut()) else { return };
         let plan = std::mem::take(&mut active.plan);
@@ -215,7 +215,8 @@ impl ZkController {
         self.image.brokers.keys().copied().collect()
     }
 
-    /// Introduces itself to all brokers, removes dead brokers from the ISRs, then elects leaders (KafkaController.onControllerFailover).
+    /// Sends UpdateMetadata to all brokers, removes dead brokers from the ISRs, then elects leaders
+    /// (`KafkaController.onControllerFailover`).
     fn on_failover(&mut self, deletions: Vec<Topic>) {
         self.deletions = deletions.into_iter().map(Deletion::new).collect();
         let everyone = self.everyone();
@@ -274,7 +275,7 @@ impl ZkController {
         }
     }
 
-    /// KafkaController.onBrokerStartup.
+    /// Sends metadata to newly started brokers and brings their replicas online (`KafkaController.onBrokerStartup`).
     fn add_brokers(&mut self, ids: &[i32], image: &MetadataImage) {
         let existing = self.everyone();
         self.failed_dirs.retain(|(id, _)| !ids.contains(id));
@@ -298,7 +299,7 @@ impl ZkController {
         self.retry_deletions(ids);
     }
 
-    /// Asks the brokers by LeaderAndIsr which of their replicas still work (KafkaController.onBrokerLogDirFailure).
+    /// Sends LeaderAndIsr to the brokers to find out which of their replicas are still online (`KafkaController.onBrokerLogDirFailure`).
     fn on_log_dirs_failed(&mut self, brokers: &[i32]) {
         for broker in brokers {
             for partition in self.replicas_on(*broker) {

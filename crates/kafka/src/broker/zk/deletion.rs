@@ -1,4 +1,5 @@
-//! Deletes topics once every replica is deleted, which has to wait for dead brokers (TopicDeletionManager).
+//! Topic deletion in ZooKeeper mode. A topic is deleted once all its replicas are, so deletion waits for dead brokers
+//! (`TopicDeletionManager`).
 
 use super::controller::ZkController;
 use crate::fact::Fact;
@@ -11,11 +12,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Deletion {
     pub(super) topic: Topic,
-    /// The replicas that are deleted.
+    /// The replicas whose deletion is complete.
     done: Vec<(TopicPartition, i32)>,
-    /// The replicas that a broker was told to delete.
+    /// The replicas whose deletion was requested but is not confirmed yet.
     started: Vec<(TopicPartition, i32)>,
-    /// The deletion has to wait for a dead broker or a reassignment.
+    /// Whether the deletion is blocked by a dead broker or a reassignment.
     ineligible: bool,
 }
 
@@ -46,7 +47,7 @@ impl ZkController {
         self.finish_deletions();
     }
 
-    /// TopicDeletionManager.onTopicDeletion.
+    /// Takes the topic's live replicas offline and asks their brokers to delete them (`TopicDeletionManager.onTopicDeletion`).
     fn delete_replicas(&mut self, at: usize, topic: &Topic) {
         let partitions = self.partitions_where(|p, _| p.topic == *topic);
         self.offline.retain(|p| p.topic != *topic);
@@ -94,7 +95,7 @@ impl ZkController {
         self.finish_deletions();
     }
 
-    /// Deletes the nodes of topics whose replicas are all deleted.
+    /// Deletes the ZooKeeper nodes of topics whose replicas are all deleted.
     fn finish_deletions(&mut self) {
         for deletion in std::mem::take(&mut self.deletions) {
             let topic = &deletion.topic;

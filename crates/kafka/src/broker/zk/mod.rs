@@ -1,4 +1,4 @@
-//! ZooKeeper mode as of Kafka 3.9: a broker's session with ZooKeeper, and the controller that lives in one of the brokers.
+//! ZooKeeper mode as of Kafka 3.9: a broker's session with ZooKeeper, and the controller that runs inside one of the brokers.
 
 mod admin;
 mod channel;

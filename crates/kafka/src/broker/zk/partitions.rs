@@ -7,16 +7,16 @@ use crate::metadata::registration::{LeaderRecoveryState, NO_LEADER};
 use crate::metadata::znodes::NO_STATE;
 use crate::record::{Topic, TopicPartition};
 
-/// Who may become the leader (PartitionLeaderElectionStrategy).
+/// Determines which replicas may become the leader (`PartitionLeaderElectionStrategy`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Strategy {
-    /// The first live replica in the ISR or, if that is allowed, any live one.
+    /// The first live replica in the ISR, or any live replica if unclean election is allowed.
     Offline { unclean: bool },
     /// The first target replica of a reassignment that is live and in the ISR.
     Reassign,
     /// The preferred replica, if it is live and in the ISR.
     Preferred,
-    /// The first replica in the ISR that isn't shutting down; the others leave the ISR.
+    /// The first replica in the ISR that isn't shutting down. Replicas that are shutting down leave the ISR.
     ControlledShutdown,
 }
 
@@ -83,7 +83,7 @@ impl ZkController {
         Ok(())
     }
 
-    /// Elects the first leader of a new partition; all live replicas are in sync. Returns false if there are none.
+    /// Elects the first leader of a new partition, with all live replicas in the ISR. Returns false if no replica is live.
     pub(super) fn initialize(&mut self, partition: &TopicPartition) -> bool {
         let Some(was) = self.partition(partition) else { return false };
         let isr: Vec<i32> = was.replicas.iter().copied().filter(|id| self.is_online(*id, partition)).collect();
@@ -104,7 +104,7 @@ impl ZkController {
         self.send_batch();
     }
 
-    /// Takes the partitions offline whose leader is dead.
+    /// Marks partitions as offline if their leader is dead.
     pub(super) fn mark_offline(&mut self) {
         let dead = self.partitions_where(|p, r| r.partition_epoch != NO_STATE && !self.is_online(r.leader, p) && !self.is_deleting(p));
         for partition in dead {
@@ -114,7 +114,7 @@ impl ZkController {
         }
     }
 
-    /// Takes a broker's replicas offline: it stops them, they can't lead, and they leave the ISR unless they are the last one in it.
+    /// Takes a broker's replicas offline: they are stopped, lose leadership, and leave the ISR unless they are its last member.
     pub(super) fn take_offline(&mut self, broker: i32, partitions: &[TopicPartition]) {
         for partition in partitions {
             self.tell_stop_replica(broker, partition, false);
@@ -137,7 +137,7 @@ impl ZkController {
         }
     }
 
-    /// Raises a partition's leader epoch, and tells its replicas (KafkaController.updateLeaderEpochAndSendRequest).
+    /// Increments a partition's leader epoch and sends LeaderAndIsr to its replicas (`KafkaController.updateLeaderEpochAndSendRequest`).
     pub(super) fn bump_epoch(&mut self, partition: &TopicPartition) {
         let Some(was) = self.state(partition).cloned() else { return };
         self.write_state(partition, was.leader, was.leader_epoch + 1, was.isr.clone(), was.leader_recovery_state);

@@ -1,5 +1,5 @@
-//! Moves partitions to other brokers: the new replicas join and catch up, the leader moves, and the old replicas are deleted. Each step is
-//! a write of its own (KafkaController.onPartitionReassignment).
+//! Partition reassignment in ZooKeeper mode: the new replicas join and catch up, the leader moves, and the old replicas are deleted. Each
+//! step is a separate ZooKeeper write (`KafkaController.onPartitionReassignment`).
 
 use super::controller::ZkController;
 use super::partitions::Strategy;
@@ -45,7 +45,7 @@ impl Assignment {
 }
 
 impl ZkController {
-    /// Handles AlterPartitionReassignments; `None` cancels.
+    /// Handles AlterPartitionReassignments. A `target` of `None` cancels the reassignment.
     pub(super) fn reassign(&mut self, partition: &TopicPartition, target: Option<&[i32]>) -> Result<(), ErrorCode> {
         let there = self.partition(partition).filter(|_| !self.is_deleting(partition)).map(|r| Assignment::of(r));
         let now = there.clone().unwrap_or(Assignment { replicas: Vec::new(), adding: Vec::new(), removing: Vec::new() });
@@ -104,7 +104,7 @@ impl ZkController {
         self.resume_deletion_of(&partition.topic.clone());
     }
 
-    /// Removes replicas from the ISR, one write each, and deletes them.
+    /// Removes replicas from the ISR, with one write per replica, and deletes them.
     fn stop_removed(&mut self, partition: &TopicPartition, removed: &[i32]) {
         for id in removed {
             self.take_offline(*id, std::slice::from_ref(partition));
@@ -125,7 +125,7 @@ impl ZkController {
         }
     }
 
-    /// Continues the reassignments that match.
+    /// Resumes the reassignments of the partitions for which `wanted` returns true.
     pub(super) fn resume_reassignments(&mut self, wanted: impl Fn(&PartitionRegistration) -> bool) {
         let moving = self.partitions_where(|_, r| (!r.adding_replicas.is_empty() || !r.removing_replicas.is_empty()) && wanted(r));
         for partition in moving {

@@ -1,4 +1,4 @@
-//! How a broker carries out the controller's requests (ReplicaManager.becomeLeaderOrFollower), and asks for its own controlled shutdown.
+//! A broker's handling of controller requests (`ReplicaManager.becomeLeaderOrFollower`) and its controlled shutdown, in ZooKeeper mode.
 
 use crate::broker::{Broker, BrokerState};
 use crate::effect::{Channel, Effects, Reply};
@@ -8,9 +8,9 @@ use crate::metadata::{MetadataImage, TopicImage};
 use crate::protocol::zk::{Control, ControlRequest, PartitionState};
 use crate::protocol::{PartitionError, Request, Response};
 use crate::record::{DirectoryId, TopicPartition};
-use crate::timer::{BrokerTimer, ZkTimer};
 use crate::sim::Micros;
 use crate::sim::network::Ticket;
+use crate::timer::{BrokerTimer, ZkTimer};
 use std::rc::Rc;
 
 impl Broker {
@@ -74,7 +74,7 @@ impl Broker {
             return ErrorCode::UnknownTopicOrPartition;
         }
         if r.leader != self.id && !self.image.brokers.contains_key(&r.leader) {
-            // The replica exists, but changes nothing until its leader is known to be alive (ReplicaManager.makeFollowers).
+            // Create the replica, but don't make it a follower until its leader is known to be alive (`ReplicaManager.makeFollowers`).
             self.host_replica(now, &state.partition, state.topic_id, DirectoryId::UNASSIGNED);
         } else {
             self.apply_partition(now, &state.partition, state.topic_id, r, out);
@@ -90,7 +90,7 @@ impl Broker {
                 }
                 self.disk.logs.remove(partition);
             } else if let Some(replica) = self.replicas.get_mut(partition) {
-                // It doesn't fetch until it becomes a follower in a newer leader epoch.
+                // A stopped replica doesn't fetch until it becomes a follower in a newer leader epoch.
                 replica.fetch_failed = replica.leader().is_none();
             }
             done.push((partition.clone(), ErrorCode::None));

@@ -1,4 +1,4 @@
-//! A consumer's configuration, parsed.
+//! The parsed configuration of a consumer.
 
 use super::assignor::Assignor;
 use crate::clients::metadata::ClientConfig;
@@ -21,12 +21,13 @@ pub enum OffsetReset {
     ByDuration(Micros),
 }
 
+/// The consumer settings that the simulation uses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConsumerConfig {
     pub client: ClientConfig,
     /// `group.id`.
     pub group_id: Option<Rc<str>>,
-    /// `group.instance.id`, which makes it a static member.
+    /// `group.instance.id`, which makes the consumer a static member.
     pub group_instance_id: Option<Rc<str>>,
     /// `client.rack`; `None` if it is empty.
     pub rack: Option<Rc<str>>,
@@ -40,7 +41,7 @@ pub struct ConsumerConfig {
     pub auto_offset_reset: OffsetReset,
     /// `isolation.level`.
     pub isolation: Isolation,
-    /// `enable.auto.commit`, if there is a group.
+    /// `enable.auto.commit`; always false without a `group.id`.
     pub auto_commit: bool,
     /// `auto.commit.interval.ms`.
     pub auto_commit_interval: Micros,
@@ -60,9 +61,9 @@ pub struct ConsumerConfig {
     pub max_partition_fetch_bytes: i32,
     /// `default.api.timeout.ms`.
     pub api_timeout: Micros,
-    /// `max.poll.records`: how many records one `poll()` returns.
+    /// `max.poll.records`: the maximum number of records that one `poll()` returns.
     pub max_poll_records: usize,
-    /// Not Kafka's: how long the application works on each record before it polls again.
+    /// The time that the application spends on each record before it polls again. This is not a Kafka setting.
     pub process: Micros,
 }
 
@@ -73,7 +74,11 @@ impl Default for ConsumerConfig {
 }
 
 impl ConsumerConfig {
-    /// Parses a configuration, including `group.id`. The error is one that Kafka would report.
+    /// Parses a configuration, including `group.id`.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error that Kafka would report for an invalid configuration.
     pub fn new(config: &Config) -> Result<Self, ConfigError> {
         check_consumer(config)?;
         Ok(ConsumerConfig::read(config))

@@ -1,5 +1,5 @@
-//! A member of a group with the consumer protocol of KIP-848 (`ConsumerMembershipManager`, `ConsumerHeartbeatRequestManager`): it reports
-//! with heartbeats, is told its assignment, and takes it on while the application polls.
+//! Group membership with the consumer protocol of KIP-848 (`ConsumerMembershipManager`, `ConsumerHeartbeatRequestManager`). The member
+//! sends heartbeats, receives its target assignment in the responses, and reconciles it while the application polls.
 
 use super::membership::{CommitPurpose, MemberState, Membership};
 use super::{Consumer, FetchState, Position, Subscription};
@@ -14,22 +14,22 @@ use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// What the member does next.
+/// The member's state in the consumer protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Phase {
     Joining,
     Stable,
-    /// It has a new assignment that it has not taken on yet.
+    /// The member has received a new assignment and has not applied it yet.
     Reconciling,
-    /// It has to tell the coordinator what it owns now.
+    /// The member must report its owned partitions to the coordinator.
     Acknowledging,
-    /// It left because nobody called `poll()`, and joins again with the next call.
+    /// The member left because the application stopped polling. It rejoins on the next `poll()`.
     Stale,
-    /// An error that only a new consumer gets over.
+    /// The member received an unrecoverable error.
     Fatal,
 }
 
-/// An assignment with a number that tells it from a former one with the same partitions (`LocalAssignment`).
+/// An assignment with a local epoch that distinguishes it from an earlier assignment of the same partitions (`LocalAssignment`).
 type Assignment = (u32, Vec<TopicPartition>);
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -37,16 +37,16 @@ pub(super) struct ConsumerProtocol {
     /// `group.remote.assignor`.
     assignor: Option<Rc<str>>,
     phase: Phase,
-    /// What the coordinator wants it to have, and what it has.
+    /// The assignment received from the coordinator. `current` is the assignment that the member has applied.
     target: Option<Assignment>,
     current: Option<Assignment>,
-    /// The assignment it is taking on while its positions are being committed.
+    /// The assignment being reconciled while the member commits its positions.
     taking_on: Option<Assignment>,
-    /// Told by the coordinator.
+    /// Set by the coordinator.
     heartbeat_interval: Micros,
-    /// The subscription and the assignment that the coordinator knows.
+    /// The subscription and the assignment that were last sent to the coordinator.
     sent: (Option<Vec<Topic>>, Option<Assignment>),
-    /// Whether the next heartbeat has to tell everything, because the last one failed.
+    /// Whether the next heartbeat must include all fields, because it is the first or the previous one failed.
     tell_all: bool,
 }
 
@@ -68,13 +68,13 @@ impl ConsumerProtocol {
         *self = ConsumerProtocol { phase, heartbeat_interval: self.heartbeat_interval, ..ConsumerProtocol::new(self.assignor.take()) };
     }
 
-    /// Whether it can still leave the group.
+    /// Whether the consumer is in the group or joining it, and so can still leave it.
     pub(super) fn is_member(&self) -> bool {
         !matches!(self.phase, Phase::Stale | Phase::Fatal)
     }
 }
 
-/// A member id as clients choose it: a UUID in 22 letters and digits.
+/// Generates a member id as clients do: a random UUID in 22 base64 characters.
 pub(super) fn new_member_id(rng: &mut Rng) -> Rc<str> {
     const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let (high, low) = (rng.draw(), rng.draw());
@@ -83,7 +83,7 @@ pub(super) fn new_member_id(rng: &mut Rng) -> Rc<str> {
 }
 
 impl Membership {
-    /// Leaves its epoch, so that commits no longer name one.
+    /// Resets the member epoch, so that commits no longer carry one, and moves to `phase`.
     fn lose_epoch(&mut self, phase: Phase) {
         self.generation = -1;
         self.state = MemberState::Unjoined;
@@ -94,7 +94,7 @@ impl Membership {
 }
 
 impl Consumer {
-    /// Does what the consumer protocol needs. Returns when to call it again.
+    /// Reconciles the assignment and sends a heartbeat if one is due. Returns when to poll again.
     pub(super) fn poll_consumer_protocol(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let (polling, closing) = (self.polls_now(), self.closing);
         let protocol = self.membership.as_mut()?.consumer_protocol.as_mut()?;
@@ -155,13 +155,14 @@ impl Consumer {
         }
     }
 
-    /// Takes on the new assignment: commits, gives up what is no longer its own, and adds the rest (`AbstractMembershipManager.maybeReconcile`).
+    /// Applies the target assignment: commits, revokes the removed partitions and adds the new ones
+    /// (`AbstractMembershipManager.maybeReconcile`).
     fn reconcile(&mut self, now: Micros, out: &mut Effects) {
         let Some(protocol) = self.membership.as_mut().and_then(|m| m.consumer_protocol.as_mut()) else { return };
         let Some(target) = protocol.taking_on.clone().or_else(|| protocol.target.clone()) else { return };
         if protocol.taking_on.is_none() {
             protocol.taking_on = Some(target.clone());
-            // Nothing is read from these any more, or the next owner would read it again.
+            // Stop reading the revoked partitions now. Their next owner would read any further records again.
             self.giving_up = self.positions.keys().filter(|partition| !target.1.contains(partition)).cloned().collect();
             if self.config.auto_commit {
                 self.start_commit(now, CommitPurpose::Revoking, out);
@@ -190,12 +191,12 @@ impl Consumer {
         }
     }
 
-    /// Gives up all partitions without a commit, because they belong to others by now.
+    /// Drops all partitions without committing, because other members may already own them.
     fn lose_partitions(&mut self, out: &mut Effects) {
         self.giving_up.clear();
         let partitions: Vec<TopicPartition> = std::mem::take(&mut self.positions).into_iter().map(|(partition, _)| partition).collect();
         if let Some(m) = &mut self.membership {
-            // Without partitions there is nothing to commit, and that is no error.
+            // Drop unsent and pre-revocation commits without an error: there are no partitions left to commit.
             m.commits.retain(|commit| commit.call.is_some() && commit.purpose != CommitPurpose::Revoking);
             if !partitions.is_empty() {
                 out.fact(Fact::PartitionsRevoked { group: m.group.clone(), partitions });
@@ -203,7 +204,7 @@ impl Consumer {
         }
     }
 
-    /// Leaves the group because nobody calls `poll()`.
+    /// Leaves the group because the application stopped calling `poll()`.
     pub(super) fn leave_stale(&mut self, out: &mut Effects) {
         if let Some(leave) = self.leave_heartbeat() {
             self.control(out, leave, self.config.client.request_timeout);
@@ -215,7 +216,7 @@ impl Consumer {
         self.lose_partitions(out);
     }
 
-    /// The heartbeat with which it leaves: static members only for a while.
+    /// Builds the heartbeat that leaves the group. Static members use epoch -2, which means a temporary leave.
     pub(super) fn leave_heartbeat(&self) -> Option<GroupRequest> {
         let m = self.membership.as_ref()?;
         Some(GroupRequest::ConsumerGroupHeartbeat(Box::new(ConsumerGroupHeartbeat {
@@ -280,7 +281,7 @@ impl Consumer {
                     m.coordinator = None;
                 }
             }
-            // It joins again with nothing.
+            // The member rejoins without any partitions.
             E::FencedMemberEpoch | E::UnknownMemberId => {
                 m.lose_epoch(Phase::Joining);
                 self.lose_partitions(out);

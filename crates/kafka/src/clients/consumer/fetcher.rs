@@ -1,10 +1,11 @@
-//! Positions and the requests that move them: Fetch, ListOffsets and OffsetForLeaderEpoch (`SubscriptionState`, `Fetcher`, `OffsetFetcher`).
+//! Tracks the consumer's positions and sends the requests that update them: Fetch, ListOffsets and OffsetForLeaderEpoch
+//! (`SubscriptionState`, `Fetcher`, `OffsetFetcher`).
 
 use super::{Consumer, OffsetReset};
 use crate::effect::{CallId, Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
-use crate::protocol::{ListedOffset, FetchPartition, FetchRequest, FetchedPartition, OffsetQuery, Request, Response};
+use crate::protocol::{FetchPartition, FetchRequest, FetchedPartition, ListedOffset, OffsetQuery, Request, Response};
 use crate::record::{BatchKind, Record, TopicPartition};
 use crate::sim::{Few, MILLISECOND, Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
@@ -16,15 +17,16 @@ use std::rc::Rc;
 pub enum FetchState {
     /// The committed offset is not known yet.
     Initializing,
-    /// ListOffsets will find the offset that `auto.offset.reset` asks for.
+    /// The consumer must look up the offset for `auto.offset.reset` with ListOffsets.
     AwaitReset,
-    /// The leader has changed. OffsetForLeaderEpoch will tell whether the log was truncated below the position (KIP-320).
+    /// The leader has changed, so the consumer must check with OffsetForLeaderEpoch whether the log was truncated below the position
+    /// (KIP-320).
     AwaitValidation,
     /// The position is valid.
     Fetching,
 }
 
-/// An assigned partition.
+/// The consumer's position and fetch state in one assigned partition.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Position {
     pub state: FetchState,
@@ -32,14 +34,14 @@ pub struct Position {
     pub offset: i64,
     /// The leader epoch of the last record read, or -1.
     pub offset_epoch: i32,
-    /// From the last fetch response, or -1.
+    /// The high watermark in the last fetch response, or -1.
     pub high_watermark: i64,
     leader: Option<(NodeId, i32)>,
-    /// The follower to read from, and until when (KIP-392).
+    /// The preferred read replica and the time at which that preference expires (KIP-392).
     preferred: Option<(NodeId, Micros)>,
     asking: Option<CallId>,
     retry_at: Micros,
-    /// What every `poll()` throws until it is moved, as there is no `auto.offset.reset`.
+    /// With `auto.offset.reset=none`, the exception that every `poll()` throws until the application seeks.
     pub(super) raises: Option<Exception>,
 }
 
@@ -63,7 +65,7 @@ impl Position {
         matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation).then_some(self.offset)
     }
 
-    /// Records between the position and the high watermark.
+    /// The number of offsets between the position and the high watermark, if both are known.
     pub fn lag(&self) -> Option<i64> {
         let position = self.known()?;
         (self.high_watermark >= 0).then(|| (self.high_watermark - position).max(0))
@@ -92,33 +94,33 @@ pub struct ReadRecord {
     pub partition: TopicPartition,
     pub offset: i64,
     pub record: Record,
-    /// How often it was received before, since the last `read`.
+    /// How many times the record was already received since the last `read` command.
     pub again: usize,
-    /// How often a share group has delivered it; 1 for other consumers.
+    /// The delivery count in a share group; 1 for other consumers.
     pub deliveries: i32,
 }
 
-/// The most records kept until they are read.
+/// The maximum number of received records that are buffered. Beyond it, the oldest are dropped.
 const RECEIVED_LIMIT: usize = 10_000;
 
-/// Records per chunk. Full chunks never change, so snapshots can share them.
+/// Full chunks are immutable, so snapshots can share them.
 const RECEIVED_CHUNK: usize = 128;
 
-/// The received records, up to a limit.
+/// A bounded buffer of the records that the application has received.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Received {
     sealed: VecDeque<Rc<[ReadRecord]>>,
     active: Vec<ReadRecord>,
-    /// How many records at the front have been dropped, though their chunk is still there.
+    /// The number of records at the start of the first chunk that have already been dropped.
     skipped: usize,
-    /// The offset after the furthest record kept, by partition. Anything from there on is received for the first time.
+    /// For each partition, the offset after the highest buffered record. Records at or above it cannot be duplicates.
     ahead: SortedMap<TopicPartition, i64>,
     forgotten: u64,
     total: u64,
 }
 
 impl Received {
-    /// The records received since the last [`Received::take`], oldest first.
+    /// Iterates over the records buffered since the last `take`, oldest first.
     pub fn kept(&self) -> impl Iterator<Item = &ReadRecord> {
         self.sealed.iter().flat_map(|chunk| chunk.iter()).chain(&self.active).skip(self.skipped)
     }
@@ -162,19 +164,19 @@ impl Received {
         taken.into_iter().map(|(_, record)| record).collect()
     }
 
-    /// How many records were dropped since the last [`Received::take`].
+    /// The number of records dropped from the buffer since the last `take`.
     pub fn forgotten(&self) -> u64 {
         self.forgotten
     }
 
-    /// All records ever received.
+    /// The number of records ever received.
     pub fn total(&self) -> u64 {
         self.total
     }
 }
 
 impl Consumer {
-    /// Sends the requests that positions need. Returns when to call it again.
+    /// Sends the Fetch, ListOffsets or OffsetForLeaderEpoch request that each position needs. Returns when to poll again.
     pub(super) fn poll_positions(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         if self.closing || self.revoking || !self.polls_now() {
             return None;
@@ -188,7 +190,7 @@ impl Consumer {
         // With the consumer protocol nothing is fetched before the committed offsets of every partition are known
         // (`ApplicationEventProcessor.process(AsyncPollEvent)`). They may be pending in a transaction.
         let has_new = self.positions.values().any(|position| position.state == FetchState::Initializing);
-        // Nor is anything fetched while a partition has no offset and no policy for one: every `poll()` throws before it gets there.
+        // Fetching also stops while a partition has neither an offset nor a reset policy, because `poll()` throws before it fetches.
         let has_lost = self.config.auto_offset_reset == OffsetReset::None
             && self.positions.values().any(|position| position.state == FetchState::AwaitReset);
         let stalls = has_lost || has_new && self.membership.as_ref().is_some_and(|m| m.consumer_protocol.is_some());
@@ -289,7 +291,7 @@ impl Consumer {
         }
     }
 
-    /// Resets a position that the log doesn't have, or reports an error if `auto.offset.reset` is `none`.
+    /// Resets an out-of-range position, or reports `without_policy` if `auto.offset.reset` is `none`.
     pub(super) fn reset_position(&mut self, now: Micros, partition: &TopicPartition, without_policy: Exception, out: &mut Effects) {
         let none = self.config.auto_offset_reset == OffsetReset::None;
         let wait = self.config.client.retry_backoff_max;
@@ -311,7 +313,7 @@ impl Consumer {
         let mut session = self.sessions.remove(&reply.from).unwrap_or_default();
         match &reply.result {
             Ok(Response::Fetch(fetched)) => {
-                // An application that needs no time polls again at once.
+                // With no processing time the application polls again immediately, so `max.poll.records` has no effect.
                 let limit = if self.config.process > 0 { self.config.max_poll_records } else { usize::MAX };
                 let mut records = 0;
                 for got in fetched {
@@ -335,7 +337,7 @@ impl Consumer {
                 self.metadata.request_update();
                 session.end();
             }
-            // The connection's back-off already delays the next attempt.
+            // The reconnect backoff already delays the next attempt.
             Err(_) => {
                 self.metadata.request_update();
                 for asked in session.partitions() {
@@ -349,7 +351,8 @@ impl Consumer {
         self.sessions.insert(reply.from, session);
     }
 
-    /// Takes at most `limit` records. Returns how many it took; the others are fetched again.
+    /// Handles one partition of a fetch response and returns the number of records delivered. Records beyond `limit` are fetched again
+    /// later.
     fn take_fetched(&mut self, now: Micros, asked: &FetchPartition, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
         use ErrorCode as E;
         let retry_at = now + self.config.client.retry_backoff;
@@ -363,14 +366,14 @@ impl Consumer {
             return 0;
         }
         if !got.error.is_none() && position.preferred.take().is_some() {
-            // A follower may lag behind or be gone: the leader decides.
+            // The follower may be lagging or gone, so retry at the leader before acting on the error.
             return 0;
         }
         match got.error {
             E::None => return deliver(position, &mut self.received, got, limit, out),
             E::OffsetOutOfRange => self.reset_position(now, &got.partition, Exception::OffsetOutOfRange, out),
             error => {
-                // Kafka retries at once. A pause keeps a partition without a leader from flooding the network.
+                // Kafka retries immediately. The simulation backs off so that a leaderless partition does not flood the network.
                 position.retry_at = retry_at;
                 if error != E::UnknownLeaderEpoch {
                     self.metadata.request_update();
@@ -397,18 +400,18 @@ impl Consumer {
                     self.metadata.see_epoch(partition, *leader_epoch);
                     out.fact(Fact::PositionReset { partition: partition.clone(), offset: *offset });
                 }
-                // No record is that young. The next attempt looks for records that are young then (`OffsetFetcher.resetPositionsAsync`).
+                // No record is recent enough. The retry computes a new target timestamp (`OffsetFetcher.resetPositionsAsync`).
                 Some(ListedOffset { error: ErrorCode::None, .. }) => position.retry_at = now + request_timeout,
                 _ => self.retry_position(now, partition),
             }
         }
     }
 
-    /// Handles the end offset of an epoch: the position is valid, or the log was truncated below it.
+    /// Handles an OffsetForLeaderEpoch response, which shows whether the position is valid or the log was truncated below it.
     pub(super) fn on_epoch_end(&mut self, now: Micros, partitions: &[(TopicPartition, i32, i32)], reply: &Reply, out: &mut Effects) {
         for (partition, ..) in partitions {
             let policy = self.config.auto_offset_reset != OffsetReset::None;
-            // Until then nobody asks again (`OffsetFetcher.validatePositionsAsync`).
+            // After a truncation error, the position is not validated again before this time (`OffsetFetcher.validatePositionsAsync`).
             let raise_again_at = now + self.config.client.request_timeout;
             let Some(position) = self.asked(partition, reply.call) else { continue };
             let result = match &reply.result {
@@ -437,7 +440,7 @@ impl Consumer {
         }
     }
 
-    /// The position that was waiting for this call.
+    /// Returns the position that was waiting for `call`, and clears its pending call.
     fn asked(&mut self, partition: &TopicPartition, call: CallId) -> Option<&mut Position> {
         let position = self.positions.get_mut(partition).filter(|position| position.asking == Some(call))?;
         position.asking = None;
@@ -453,13 +456,14 @@ impl Consumer {
     }
 }
 
-/// Passes at most `limit` records to the application and advances the position behind them. Control batches only advance it. Returns how many
-/// records it passed.
+/// Delivers at most `limit` records to the application and advances the position past them. Control batches only advance the position.
+/// Returns the number of records delivered.
 fn deliver(position: &mut Position, received: &mut Received, got: &FetchedPartition, limit: usize, out: &mut Effects) -> usize {
     let from = position.offset;
     let (mut next, mut epoch) = (from, None);
     let (mut first, mut last, mut count) = (None, from, 0);
-    // Aborted transactions that have not begun yet, and the producers whose present transaction is one (`CompletedFetch`).
+    // `to_come` holds the aborted transactions that start later, and `aborted` the producers whose current transaction is aborted
+    // (`CompletedFetch`).
     let mut to_come = got.aborted.clone();
     to_come.sort_by_cached_key(|(_, first_offset)| std::cmp::Reverse(*first_offset));
     let mut aborted = BTreeSet::new();

@@ -21,9 +21,9 @@ use std::rc::Rc;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum MemberState {
     Unjoined,
-    /// Its JoinGroup has no response yet.
+    /// The member is waiting for its JoinGroup response.
     PreparingRebalance,
-    /// It has joined and waits for its assignment.
+    /// The member has joined and is waiting for its assignment.
     CompletingRebalance,
     Stable,
 }
@@ -50,39 +50,40 @@ pub(super) struct Commit {
     give_up_at: Micros,
 }
 
+/// A consumer's membership in its group, including its pending offset commits.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Membership {
     pub group: Rc<str>,
     pub state: MemberState,
-    /// Empty until the coordinator has assigned one.
+    /// Empty until the coordinator has assigned a member id.
     pub member_id: Rc<str>,
     /// The current generation, or -1.
     pub generation: i32,
-    /// Whether it computes the group's assignment.
+    /// Whether this member is the group leader, which computes the assignment.
     pub is_leader: bool,
     /// The assignor that the coordinator chose.
     pub protocol: Option<Rc<str>>,
     pub coordinator: Option<NodeId>,
     /// When the next automatic commit is due.
     pub(super) commit_at: Micros,
-    /// False for a consumer that assigns its partitions itself and only uses the group's offsets.
+    /// False for a consumer with manually assigned partitions, which uses the group only to store offsets.
     subscribed: bool,
     search: CoordinatorSearch,
-    /// The state of the consumer protocol; `None` for the classic one.
+    /// The state for the consumer protocol (KIP-848); `None` with the classic protocol.
     pub(super) consumer_protocol: Option<ConsumerProtocol>,
     rejoin: bool,
     prepared: bool,
     committed_before_join: bool,
     join: Option<CallId>,
     pub(super) join_at: Micros,
-    /// Why the coordinator does not let it join.
+    /// The non-retriable error with which the coordinator rejected the last join.
     pub(super) refused: Option<Exception>,
-    /// What it subscribed to when it last joined.
+    /// The topics in the member's last JoinGroup request.
     joined_topics: Vec<Topic>,
     to_assign: Option<Vec<Subscriber>>,
-    /// Whether to keep the group's assignment, because a static member came back.
+    /// Whether the leader must keep the existing assignment, because it is a static member that rejoined.
     skip_assignment: bool,
-    /// The member id and generation of its last assignment. Offsets in a transaction are committed in that name, even after it has left
+    /// The member id and generation of the last assignment. Transactional offset commits use them even after the member has left
     /// (ConsumerCoordinator.groupMetadata).
     assigned_as: (Rc<str>, i32),
     /// The last assignment and its generation, for sticky assignors.
@@ -94,11 +95,11 @@ pub struct Membership {
     fetch_offsets: Option<CallId>,
     fetch_offsets_at: Micros,
     fetch_attempts: u32,
-    /// When it first asked for the committed offsets that it still doesn't have.
+    /// When fetching the committed offsets first failed, if it has not succeeded since.
     fetch_offsets_since: Option<Micros>,
     pub(super) leave: Option<CallId>,
     pub(super) left: bool,
-    /// If it is the leader, the number of partitions of each topic when it computed the assignment.
+    /// On the group leader, the partition count of each topic at the time of the assignment.
     assigned_over: SortedMap<Topic, i32>,
 }
 
@@ -141,7 +142,7 @@ impl Membership {
         }
     }
 
-    /// The member wants these topics from now on, so it joins again.
+    /// Requests a rejoin if `topics` differs from the subscription that the member joined with.
     pub(super) fn on_subscription(&mut self, topics: &[Topic]) {
         self.rejoin |= self.joined_topics != topics;
     }
@@ -160,7 +161,7 @@ impl Membership {
         GroupRequest::LeaveGroup { group: self.group.clone(), members: vec![member] }
     }
 
-    /// Forgets the coordinator. Calls to it no longer count.
+    /// Marks the coordinator as unknown, so that the next poll looks it up again.
     fn forget_coordinator(&mut self) {
         self.coordinator = None;
     }
@@ -171,7 +172,7 @@ impl Membership {
         }
     }
 
-    /// Leaves its generation, and with `forget_member` also gives up its member id. It will join again.
+    /// Resets the generation, and with `forget_member` also the member id. A subscribed member then rejoins.
     fn lose_generation(&mut self, forget_member: bool) {
         self.generation = -1;
         self.state = MemberState::Unjoined;
@@ -192,19 +193,19 @@ impl Consumer {
         Some(out.call(coordinator, Channel::Control, Request::Group(request), timeout))
     }
 
-    /// Whether a commit would be accepted: it is in a valid generation, or assigns its partitions itself.
+    /// Whether the consumer can commit: it is in a stable generation, or its partitions are assigned manually.
     pub(super) fn may_commit(&self) -> bool {
         self.membership.as_ref().is_some_and(|m| !m.subscribed || (m.state == MemberState::Stable && m.generation >= 0))
     }
 
-    /// Whether there is nothing left to do in the group before closing.
+    /// Whether the consumer has finished leaving its group, or has no group.
     pub(super) fn has_left(&self) -> bool {
         self.membership.as_ref().is_none_or(|m| m.left)
     }
 
-    // ---- the loop
+    // ---- polling
 
-    /// Does everything that the group needs. Returns when to call it again.
+    /// Drives coordinator lookup, heartbeats, joining, commits and leaving. Returns when to poll again.
     pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         self.membership.as_ref()?;
         let late_at = self.check_poll_interval(now, out);
@@ -222,7 +223,8 @@ impl Consumer {
         [late_at, coordinator_at, heartbeat_at, auto_at, join_at, commit_at, offsets_at].into_iter().flatten().min()
     }
 
-    /// Leaves the group if the last `poll()` was longer ago than `max.poll.interval.ms`. Returns when that will be.
+    /// Leaves the group if more than `max.poll.interval.ms` has passed since the last `poll()`. Otherwise returns when that interval
+    /// expires.
     fn check_poll_interval(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let late = self.last_poll.is_some_and(|last| now - last > self.config.max_poll_interval);
         if self.polls_now() {
@@ -256,7 +258,7 @@ impl Consumer {
             return None;
         }
         if now >= m.session_ends {
-            // Without any response for a whole session, look for the coordinator again.
+            // No heartbeat response arrived for a whole session timeout, so look up the coordinator again.
             m.session_ends = now + self.config.session_timeout;
             m.forget_coordinator();
             return Some(now);
@@ -285,7 +287,8 @@ impl Consumer {
             return None;
         }
         let m = self.membership.as_mut()?;
-        // A member that is about to join again commits once for that, and no more until it has its assignment (`ConsumerCoordinator.poll`).
+        // A member that is about to rejoin commits once before joining, and then not until it has its new assignment
+        // (`ConsumerCoordinator.poll`).
         if m.rejoin && m.consumer_protocol.is_none() {
             return None;
         }
@@ -490,7 +493,8 @@ impl Consumer {
                 m.assigned_as = (m.member_id.clone(), m.generation);
                 m.last_assignment = (assignment.clone(), m.generation);
                 let (group, generation) = (m.group.clone(), m.generation);
-                // Only a cooperative member still has partitions here. It gives up those it has lost, and joins again so that others can get them.
+                // Only a cooperative member still has partitions here. It revokes those that are no longer assigned to it, and rejoins so
+                // that they can be reassigned.
                 let revoked: Vec<TopicPartition> = self.positions.keys().filter(|p| !assignment.contains(p)).cloned().collect();
                 if !revoked.is_empty() {
                     m.rejoin = true;
@@ -501,7 +505,7 @@ impl Consumer {
                     self.positions.entry(partition.clone()).or_insert_with(|| Position::new(FetchState::Initializing));
                 }
                 out.fact(Fact::PartitionsAssigned { group, generation, partitions: assignment });
-                // Topics may have got more partitions in the meantime.
+                // Partitions may have been added during the rebalance.
                 self.on_metadata(out);
             }
             Some(GroupResponse::SyncGroup { error, .. }) => {
@@ -517,7 +521,7 @@ impl Consumer {
         }
     }
 
-    /// JoinGroup or SyncGroup failed.
+    /// Handles an error in a JoinGroup or SyncGroup response.
     fn on_join_error(&mut self, now: Micros, error: ErrorCode, out: &mut Effects) {
         use ErrorCode as E;
         let pause = now + self.config.client.retry_backoff;
@@ -539,7 +543,7 @@ impl Consumer {
         }
     }
 
-    /// The leader joins again when topics or partitions were added, because these need an assignment.
+    /// Makes the group leader rejoin if topics or partition counts have changed, because they need a new assignment.
     pub(super) fn on_metadata(&mut self, _out: &mut Effects) {
         let Some(m) = &mut self.membership else { return };
         if m.is_leader && m.state == MemberState::Stable {
@@ -596,7 +600,7 @@ impl Consumer {
         }
         let m = self.membership.as_ref()?;
         let head = m.commits.front()?;
-        // After a pause, the answer to an overdue heartbeat comes before the application's next call.
+        // After a pause, the response to an overdue heartbeat is handled before the application's next commit.
         let is_overtaken = head.purpose == CommitPurpose::Application && m.consumer_protocol.is_some() && m.heartbeat.is_some();
         if head.call.is_some() || is_overtaken {
             return None;
@@ -645,7 +649,7 @@ impl Consumer {
                 let (base, max) = (self.config.client.retry_backoff, self.config.client.retry_backoff_max);
                 head.retry_at = now + backoff(base, max, head.attempts - 1, out.rng);
                 if purpose == CommitPurpose::Auto {
-                    // The next automatic commit replaces it, with newer positions.
+                    // Drop this commit. The next auto-commit replaces it with newer positions.
                     m.commit_at = head.retry_at;
                     m.commits.pop_front();
                 }
@@ -658,14 +662,14 @@ impl Consumer {
                 m.rejoin = m.subscribed;
                 Some(error.into())
             }
-            // The member's epoch has changed meanwhile, and the partitions are still its own.
+            // The member epoch changed while the commit was in flight, but the member still owns the partitions, so retry.
             E::StaleMemberEpoch if purpose == CommitPurpose::Revoking && m.state == MemberState::Stable => {
                 head.attempts += 1;
                 head.retry_at = now + self.config.client.retry_backoff;
                 return;
             }
             E::UnknownMemberId | E::IllegalGeneration | E::StaleMemberEpoch => {
-                // With the consumer protocol, heartbeats tell whether the member is still one.
+                // With the consumer protocol, only heartbeat responses decide whether the consumer is still a member.
                 if m.subscribed && m.consumer_protocol.is_none() {
                     m.lose_generation(error == E::UnknownMemberId);
                 }
@@ -795,9 +799,9 @@ impl Consumer {
             GroupRequest::ConsumerGroupHeartbeat(_) => self.on_consumer_heartbeat(now, reply, out),
             GroupRequest::OffsetCommit { .. } => self.on_committed(now, reply, out),
             GroupRequest::OffsetFetch { .. } => self.on_committed_offsets(now, reply, out),
-            // Producers send it.
+            // Only producers send this request.
             GroupRequest::TxnOffsetCommit { .. } => {}
-            // Administrators send these.
+            // Only admin clients send these requests.
             GroupRequest::OffsetDelete { .. } | GroupRequest::DeleteGroup { .. } => {}
             GroupRequest::LeaveGroup { .. } => {
                 if let Some(m) = self.membership.as_mut().filter(|m| m.leave == Some(reply.call)) {
@@ -812,7 +816,7 @@ impl Consumer {
         match m.search.on_reply(now, reply, &self.config.client, out) {
             Some(Ok(broker)) => {
                 m.coordinator = Some(broker);
-                // The session begins with the coordinator's first response.
+                // The session timeout starts when the coordinator is found.
                 m.session_ends = m.session_ends.max(now + self.config.session_timeout);
                 m.heartbeat_at = m.heartbeat_at.min(now + self.config.heartbeat_interval);
             }
@@ -844,7 +848,7 @@ impl Consumer {
             _ if generation != m.generation => {}
             E::IllegalGeneration => m.lose_generation(false),
             E::UnknownMemberId => m.lose_generation(true),
-            // Another process has its place. An application that polls on takes that back, and the two take turns.
+            // Another process took over the instance id. If the application keeps polling, it rejoins and the two fence each other in turn.
             E::FencedInstanceId => {
                 m.lose_generation(true);
                 self.fail(error.into(), out);
@@ -854,7 +858,7 @@ impl Consumer {
     }
 }
 
-/// The members that the leader assigns to. Whoever sends what nobody can read gets nothing.
+/// Decodes the members' subscriptions for the leader. A member whose subscription cannot be decoded gets no partitions.
 fn read_members(members: &[JoinedMember], protocol: Option<&str>, known: &[Topic]) -> Vec<Subscriber> {
     let is_sticky = protocol == Some(Assignor::Sticky.name());
     let read = |member: &JoinedMember| {
@@ -867,7 +871,7 @@ fn read_members(members: &[JoinedMember], protocol: Option<&str>, known: &[Topic
     members.iter().filter_map(read).collect()
 }
 
-/// What `AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE` adds to the rebalance timeout.
+/// Added to the rebalance timeout to get the request timeout of a join (`AbstractCoordinator.JOIN_GROUP_TIMEOUT_LAPSE`).
 const JOIN_LAPSE: Micros = 5 * SECOND;
 
 fn milliseconds(span: Micros) -> i32 {

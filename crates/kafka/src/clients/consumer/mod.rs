@@ -15,8 +15,8 @@ use crate::fetch_session::FetchSessionHandler;
 use crate::protocol::group::GroupRequest;
 use crate::protocol::{Broken, Isolation, Request};
 use crate::record::{Topic, TopicPartition};
-use crate::timer::{Alarm, ConsumerTimer, Timer};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::timer::{Alarm, ConsumerTimer, Timer};
 pub use config::{ConsumerConfig, OffsetReset};
 use consumer_protocol::{ConsumerProtocol, new_member_id};
 pub use fetcher::{FetchState, Position, ReadRecord, Received};
@@ -25,17 +25,19 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+/// How a consumer gets its partitions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Subscription {
-    /// Topics, whose partitions are shared among the group.
+    /// Subscribed topics, whose partitions are distributed among the group's members.
     Topics(Vec<Topic>),
-    /// These partitions.
+    /// Manually assigned partitions.
     Assigned(Vec<TopicPartition>),
 }
 
 /// How long `close` may take (`ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`).
 const CLOSE_TIMEOUT: Micros = 30 * SECOND;
 
+/// A simulated consumer, together with the application loop that polls it.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Consumer {
     client_id: Rc<str>,
@@ -47,21 +49,21 @@ pub struct Consumer {
     sessions: SortedMap<NodeId, FetchSessionHandler>,
     received: Received,
     errors: BTreeSet<Exception>,
-    /// The error of the application's last commit, until it is taken.
+    /// The error of the application's last commit, until `take_commit_error` is called.
     commit_error: Option<Exception>,
     membership: Option<Membership>,
-    /// Whether partitions are about to be revoked; until then nothing is read.
+    /// Whether partitions are about to be revoked. Reading is paused meanwhile.
     revoking: bool,
-    /// Partitions that the consumer protocol takes away; nothing is read from them any more.
+    /// Partitions that are being revoked under the consumer protocol. The consumer no longer reads them.
     giving_up: Vec<TopicPartition>,
-    /// Whether the application calls `poll()`. Heartbeats go on without it.
+    /// Whether the application keeps calling `poll()`. Heartbeats continue even if it does not.
     polling: bool,
-    /// Until when the application works on the records of its last `poll()`.
+    /// When the application will finish processing the records of its last `poll()`.
     busy_until: Option<Micros>,
-    /// Responses that only `poll()` takes.
+    /// Responses that are deferred until the next `poll()`.
     held: Vec<Reply>,
     last_poll: Option<Micros>,
-    /// When the timers already set will fire.
+    /// Tracks the timers that are already scheduled.
     alarm: Alarm,
     closing: bool,
     close_by: Micros,
@@ -135,12 +137,12 @@ impl Consumer {
         &self.received
     }
 
-    /// Whether it reads with `isolation.level=read_committed`.
+    /// Whether the consumer uses `isolation.level=read_committed`.
     pub fn reads_committed(&self) -> bool {
         self.config.isolation == Isolation::LastStable
     }
 
-    /// Its positions, for a producer to commit them in a transaction. `None` without a `group.id`.
+    /// Returns the positions for a producer to commit in a transaction, or `None` without a `group.id`.
     pub fn group_offsets(&self) -> Option<GroupOffsets> {
         let membership = self.membership.as_ref()?;
         let (member_id, generation) = membership.metadata();
@@ -153,22 +155,22 @@ impl Consumer {
         })
     }
 
-    /// Until when `position()` would wait, if it isn't known where to read some partition.
+    /// Returns the deadline until which `position()` would block, or `None` if all positions are known.
     pub fn positions_by(&self, now: Micros) -> Option<Micros> {
         self.positions.values().any(|position| position.known().is_none()).then(|| now + self.config.api_timeout)
     }
 
-    /// Whether a commit of the application is in progress.
+    /// Whether a commit requested by the application is in progress.
     pub fn is_committing(&self) -> bool {
         self.membership.as_ref().is_some_and(|membership| membership.has_commit(CommitPurpose::Application))
     }
 
-    /// Whether the application calls `poll()` whenever it is done with its records.
+    /// Whether the application calls `poll()` again each time it has processed its records.
     pub fn is_polling(&self) -> bool {
         self.polling
     }
 
-    /// Until when the application works on its records.
+    /// When the application will finish processing its current records.
     pub fn busy_until(&self) -> Option<Micros> {
         self.busy_until
     }
@@ -178,15 +180,15 @@ impl Consumer {
         self.polling && self.busy_until.is_none()
     }
 
-    /// When the member leaves its group because nobody calls `poll()`.
+    /// When the member will leave its group for exceeding `max.poll.interval.ms`, if the application is not in `poll()`.
     pub fn leaves_at(&self) -> Option<Micros> {
         let joined = self.membership.as_ref().is_some_and(|membership| membership.state != MemberState::Unjoined);
         self.last_poll.filter(|_| joined && !self.polls_now()).map(|last| last + self.config.max_poll_interval)
     }
 
-    // ---- what the application does
+    // ---- calls from the application
 
-    /// The application stops calling `poll()`, or calls it again.
+    /// Stops or resumes the application's calls to `poll()`.
     pub fn set_polling(&mut self, now: Micros, on: bool, out: &mut Effects) {
         if self.polling == on || self.closing {
             return;
@@ -197,15 +199,15 @@ impl Consumer {
         self.take_held(now, out);
     }
 
-    /// Works on the records of a `poll()` before the next one.
+    /// Keeps the application busy for the time that it takes to process `records` records.
     fn process(&mut self, now: Micros, records: usize, out: &mut Effects) {
-        // `poll()` asks for more before it returns.
+        // `poll()` sends the next fetch before it returns.
         self.poll_positions(now, out);
         self.last_poll = self.last_poll.map(|_| now);
         self.busy_until = i64::try_from(records).ok().map(|records| now + records * self.config.process);
     }
 
-    /// Handles the responses that waited for a `poll()`.
+    /// Handles the responses that were deferred until `poll()`.
     fn take_held(&mut self, now: Micros, out: &mut Effects) {
         if self.polls_now() {
             for reply in std::mem::take(&mut self.held) {
@@ -214,7 +216,11 @@ impl Consumer {
         }
     }
 
-    /// Subscribes to other topics. The group learns of it with the next `poll()`. Returns the name of an error if that is not possible.
+    /// Replaces the subscribed topics. The coordinator is informed during the next `poll()`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the consumer has manually assigned partitions or no `group.id`.
     pub fn subscribe(&mut self, now: Micros, topics: Vec<Topic>, out: &mut Effects) -> Result<(), Exception> {
         let Subscription::Topics(present) = &mut self.subscription else { return Err(Exception::IllegalState) };
         let Some(membership) = &mut self.membership else { return Err(ErrorCode::InvalidGroupId.into()) };
@@ -230,30 +236,31 @@ impl Consumer {
         self.received.take()
     }
 
-    /// Takes the names of the errors that polling has raised since the last call, without duplicates.
+    /// Takes the distinct exceptions that `poll()` has thrown since the last call.
     pub fn take_errors(&mut self) -> Vec<Exception> {
         let errors = std::mem::take(&mut self.errors);
-        // The next `poll()` is refused as well.
+        // A fatal join error is thrown again by the next `poll()`.
         self.errors.extend(self.membership.as_ref().and_then(|membership| membership.refused));
         errors.into_iter().collect()
     }
 
-    /// Moves a position. Returns false if the partition is not assigned.
+    /// Sets the position of a partition. Returns `false` if the partition is not assigned.
     pub fn seek(&mut self, now: Micros, partition: &TopicPartition, offset: i64, out: &mut Effects) -> bool {
         let Some(position) = self.positions.get_mut(partition) else { return false };
-        // The application polls all the time, and every call has raised it until now.
+        // The application polls continuously, so every `poll()` until now has thrown the position's error.
         self.errors.extend(position.raises);
         position.seek(offset, -1);
         self.poll(now, out);
         true
     }
 
-    /// Takes the name of the error that the application's last commit ended with.
+    /// Takes the exception with which the application's last commit failed, if any.
     pub fn take_commit_error(&mut self) -> Option<Exception> {
         self.commit_error.take()
     }
 
-    /// Commits the positions. [`Consumer::is_committing`] tells when it is done, and [`Consumer::take_commit_error`] whether it failed.
+    /// Starts committing the positions. Use [`Consumer::is_committing`] to wait for completion and [`Consumer::take_commit_error`] to check
+    /// for failure.
     pub fn commit(&mut self, now: Micros, out: &mut Effects) {
         match &mut self.membership {
             None => self.fail_commit(ErrorCode::InvalidGroupId.into(), out),
@@ -262,7 +269,7 @@ impl Consumer {
         self.poll(now, out);
     }
 
-    /// Commits if auto-commit is on, leaves the group unless it is a static member, and ends the process.
+    /// Commits if auto-commit is enabled, leaves the group unless the consumer is a static member, and ends the process.
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
         if self.closing {
             return;
@@ -306,7 +313,7 @@ impl Consumer {
                 if self.metadata.on_reply(now, &reply, out) == MetadataEvent::Updated {
                     self.on_metadata(out);
                 }
-                // It is raised again with every response that names such a topic (`Metadata.maybeThrowAnyException`).
+                // The exception is thrown again for every response that contains an invalid topic (`Metadata.maybeThrowAnyException`).
                 if let Subscription::Topics(topics) = &self.subscription
                     && topics.iter().any(|topic| self.metadata.topic_error(topic) == Some(ErrorCode::InvalidTopicException))
                 {
@@ -330,7 +337,7 @@ impl Consumer {
         self.poll(now, out);
     }
 
-    /// A connection was lost. Its calls end with replies of their own.
+    /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
     pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
         if let Some(membership) = &mut self.membership {
             membership.on_lost(peer);
@@ -349,14 +356,14 @@ impl Consumer {
         }
     }
 
-    /// Polling has raised an error.
+    /// Records an exception thrown by `poll()`.
     fn fail(&mut self, error: Exception, out: &mut Effects) {
         if self.errors.insert(error) {
             out.fact(Fact::ConsumerFailed { error });
         }
     }
 
-    /// The application's commit has failed.
+    /// Records that the application's commit failed.
     fn fail_commit(&mut self, error: Exception, out: &mut Effects) {
         self.commit_error = Some(error);
         out.fact(Fact::ConsumerFailed { error });
@@ -384,7 +391,7 @@ impl Consumer {
     }
 }
 
-/// Whether a response has no effect before the application calls `poll()`: the thread that sends heartbeats leaves it alone.
+/// Whether the response to this request is handled only inside `poll()`, not by the heartbeat thread.
 fn is_for_application(request: &Request) -> bool {
     matches!(request, Request::Fetch(_) | Request::Group(GroupRequest::JoinGroup { .. } | GroupRequest::SyncGroup { .. }))
 }

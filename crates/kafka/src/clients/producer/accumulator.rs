@@ -11,6 +11,7 @@ use std::collections::{BTreeSet, VecDeque};
 /// Identifies a batch within its producer, across retries.
 pub(super) type BatchId = u64;
 
+/// A record in a batch, with its id and the time of the `send` call.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Appended {
     pub(super) id: RecordId,
@@ -23,32 +24,32 @@ pub(super) struct Appended {
 pub(super) struct Batch {
     pub(super) partition: TopicPartition,
     pub(super) records: Vec<Appended>,
-    /// Estimated, including the header.
+    /// The estimated size, including the batch header.
     pub(super) size_bytes: i32,
     /// Whether no more records may be added.
     pub(super) closed: bool,
     /// `delivery.timeout.ms` counts from here.
     pub(super) created_at: Micros,
-    /// Attempts that ended in an error.
+    /// The number of attempts that ended in an error.
     pub(super) attempts: u32,
     /// Don't retry before this instant, unless the leader has changed.
     pub(super) retry_at: Micros,
-    /// Whether it was in a request before.
+    /// Whether the batch has been re-enqueued for a retry.
     pub(super) in_retry: bool,
     /// The producer id and epoch, once assigned.
     pub(super) producer: Option<(i64, i16)>,
-    /// The sequence number of its first record, or -1.
+    /// The sequence number of the first record, or -1.
     pub(super) base_sequence: i32,
-    /// Whether a new producer epoch has renumbered it.
+    /// Whether the batch's sequence numbers were reassigned, for example after an epoch bump.
     pub(super) sequence_reset: bool,
-    /// Whether it is part of a batch that was too large.
+    /// Whether the batch was created by splitting a batch that was too large.
     pub(super) split: bool,
     pub(super) in_flight: bool,
-    /// The requests that carried it, the first and the latest.
+    /// The first and the most recent requests that carried the batch.
     pub(super) tries: Vec<Try>,
-    /// How many of them are left out.
+    /// The number of requests dropped from `requests`.
     pub(super) forgotten: u32,
-    /// When it ended, and with which error.
+    /// When the batch completed, and its error if it failed.
     pub(super) ended: Option<(Micros, Option<Exception>)>,
     leader_epoch: Option<i32>,
     attempts_at_leader_change: u32,
@@ -56,12 +57,12 @@ pub(super) struct Batch {
 }
 
 impl Batch {
-    /// The sequence number of its last record. After 2147483647 comes 0.
+    /// The sequence number of the last record. Sequence numbers wrap to 0 after `i32::MAX`.
     pub(super) fn last_sequence(&self) -> i32 {
         sequence_after(self.base_sequence, self.records.len() as i64 - 1)
     }
 
-    /// The batch as it is sent.
+    /// Builds the record batch for a Produce request.
     pub(super) fn to_record_batch(&self, transactional: bool) -> RecordBatch {
         let (producer_id, producer_epoch) = self.producer.unwrap_or((NO_PRODUCER_ID, -1));
         RecordBatch {
@@ -73,7 +74,7 @@ impl Batch {
         }
     }
 
-    /// Notes the partition's present leader epoch.
+    /// Records the partition's current leader epoch, to detect a leader change between attempts.
     pub(super) fn note_leader(&mut self, leader_epoch: i32) {
         if self.leader_epoch != Some(leader_epoch) {
             self.attempts_at_leader_change = self.attempts;
@@ -81,24 +82,24 @@ impl Batch {
         }
     }
 
-    /// Whether it has to wait for its retry back-off. A new leader is tried at once (KIP-951).
+    /// Whether the batch is still in its retry backoff. The backoff is skipped if the leader has changed (KIP-951).
     pub(super) fn is_backing_off(&self, now: Micros) -> bool {
         let leader_changed = self.attempts > 0 && self.attempts == self.attempts_at_leader_change;
         now < self.retry_at && !leader_changed
     }
 }
 
-/// The sequence number `count` after `sequence`.
+/// Adds `count` to a sequence number, wrapping to 0 after `i32::MAX`.
 pub(super) fn sequence_after(sequence: i32, count: i64) -> i32 {
     ((i64::from(sequence) + count) % (i64::from(i32::MAX) + 1)) as i32
 }
 
-/// What `RecordAccumulator.ready` finds.
+/// The result of `RecordAccumulator.ready`.
 #[derive(Default)]
 pub(super) struct Sendable {
-    /// Leaders that something can be sent to now, in ascending order.
+    /// The leaders that have a batch ready to send, in ascending order.
     pub(super) leaders: Few<NodeId>,
-    /// When something else will become sendable.
+    /// When the next batch will become ready.
     pub(super) next_at: Option<Micros>,
     /// Whether a partition with queued batches has no leader.
     pub(super) leaderless: bool,
@@ -117,7 +118,7 @@ pub(super) struct Accumulator {
 }
 
 impl Accumulator {
-    /// `batch.size` and `buffer.memory`.
+    /// Creates an accumulator with the given `batch.size` and `buffer.memory`.
     pub(super) fn new(batch_size_bytes: i32, memory_limit_bytes: i64) -> Self {
         Accumulator {
             batch_size_bytes,
@@ -163,7 +164,7 @@ impl Accumulator {
         self.queues.get(partition).map(VecDeque::len)
     }
 
-    /// Whether no open batch is waiting for a partition, so that switching the sticky partition doesn't leave a small batch behind.
+    /// Whether the partition has no partly filled batch, so that switching the sticky partition doesn't leave a small batch behind.
     pub(super) fn all_batches_full(&self, partition: &TopicPartition) -> bool {
         let last = self.queues.get(partition).and_then(|queue| queue.back());
         last.and_then(|id| self.batches.get(id)).is_none_or(|batch| batch.closed || batch.size_bytes >= self.batch_size_bytes)
@@ -175,7 +176,7 @@ impl Accumulator {
             && !self.fits_open_batch(partition, size_bytes)
     }
 
-    /// Whether a new batch for a record could never have room (`BufferPool.allocate`).
+    /// Whether the record needs a new batch that is larger than all of `buffer.memory` (`BufferPool.allocate`).
     pub(super) fn exceeds_memory(&self, partition: &TopicPartition, size_bytes: i32) -> bool {
         i64::from(self.batch_size_bytes.max(BATCH_HEADER_BYTES + size_bytes)) > self.memory_limit_bytes
             && !self.fits_open_batch(partition, size_bytes)
@@ -239,7 +240,7 @@ impl Accumulator {
 
     // ---- sending
 
-    /// Finds the leaders that something can be sent to (`RecordAccumulator.ready`).
+    /// Finds the leaders that have a batch ready to send (`RecordAccumulator.ready`).
     pub(super) fn sendable(&mut self, now: Micros, linger: Micros, at_once: bool, metadata: &ClientMetadata) -> Sendable {
         let mut found = Sendable::default();
         for (partition, queue) in &self.queues {
@@ -276,7 +277,7 @@ impl Accumulator {
         self.queues.iter().filter(|(p, queue)| !queue.is_empty() && is_led(p)).map(|(p, _)| p.clone()).collect()
     }
 
-    /// Which of `count` partitions to begin with when draining for `node`. They take turns, so that none starves.
+    /// Returns the index among `count` partitions at which to start draining for `node`. The index rotates so that no partition starves.
     pub(super) fn turn(&mut self, node: NodeId, count: usize) -> usize {
         let start = self.drain_index.entry(node).or_default();
         let first = start.checked_rem(count).unwrap_or(0);
@@ -316,7 +317,7 @@ impl Accumulator {
         queue.insert(place, id);
     }
 
-    /// Holds a partition back while one of its batches is in flight (`max.in.flight.requests.per.connection=1`).
+    /// Stops draining a partition while one of its batches is in flight (`max.in.flight.requests.per.connection=1`).
     pub(super) fn mute(&mut self, partition: &TopicPartition) {
         self.muted.insert(partition.clone());
     }
@@ -325,7 +326,7 @@ impl Accumulator {
         self.muted.remove(partition);
     }
 
-    /// Removes a batch that has an outcome.
+    /// Removes a completed batch and frees its memory.
     pub(super) fn remove(&mut self, id: BatchId) -> Option<Batch> {
         let batch = self.batches.remove(&id)?;
         self.memory_bytes -= batch.memory_bytes;
@@ -335,8 +336,8 @@ impl Accumulator {
         Some(batch)
     }
 
-    /// Splits a batch that the broker called too large, and queues the parts at the front in order. A part that is still too large is
-    /// split in halves (KAFKA-8350).
+    /// Splits a batch that the broker rejected as too large, and queues the parts at the front in order. A part that is still too large is
+    /// split in half (KAFKA-8350).
     pub(super) fn split(&mut self, id: BatchId) -> Vec<BatchId> {
         let Some(big) = self.remove(id) else { return Vec::new() };
         let largest = big.records.iter().map(|r| r.record.size_bytes()).max().unwrap_or(0);

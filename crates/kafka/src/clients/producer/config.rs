@@ -1,4 +1,4 @@
-//! A producer's configuration, parsed.
+//! The parsed configuration of a producer.
 
 use super::partitioner::KeyHash;
 use crate::clients::metadata::ClientConfig;
@@ -7,7 +7,7 @@ use crate::sim::{MILLISECOND, Micros};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// `partitioner.class`: what chooses the partition of a record that doesn't name one.
+/// `partitioner.class`: how to choose the partition for a record that doesn't specify one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Partitioner {
     /// By the key's hash, or the sticky partition if there is no key.
@@ -16,6 +16,7 @@ pub enum Partitioner {
     RoundRobin,
 }
 
+/// The producer settings that the simulation uses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ProducerConfig {
     pub client: ClientConfig,
@@ -45,7 +46,7 @@ pub struct ProducerConfig {
     pub transaction_timeout: Micros,
     /// `partitioner.class`.
     pub partitioner: Partitioner,
-    /// How keys are hashed. `partitioner.class` can name a client that isn't Java's.
+    /// The hash function for keys. `partitioner.class` can select that of a non-Java client.
     pub key_hash: KeyHash,
     /// `client.rack`, if `partitioner.rack.aware` is on.
     pub rack: Option<Rc<str>>,
@@ -87,7 +88,11 @@ impl Default for ProducerConfig {
 }
 
 impl ProducerConfig {
-    /// Parses a configuration. The error is one that Kafka would report, or something that is not simulated.
+    /// Parses a configuration.
+    ///
+    /// # Errors
+    ///
+    /// Fails if Kafka would reject the configuration, or if it uses a setting that is not simulated.
     pub fn new(config: &Config) -> Result<Self, ConfigError> {
         let effective = check_producer(config)?;
         let class = config.get("partitioner.class");

@@ -1,5 +1,5 @@
-//! Sends a transactional producer's requests to the coordinators, and handles their answers (`Sender.maybeSendAndPollTransactionalRequest`,
-//! `TransactionManager.TxnRequestHandler`).
+//! Sends a transactional producer's requests to the coordinators and handles their responses
+//! (`Sender.maybeSendAndPollTransactionalRequest`, `TransactionManager.TxnRequestHandler`).
 
 use super::Producer;
 use super::transaction::{Ask, Handler, TransactionCall, TransactionStatus, Transactions};
@@ -18,11 +18,11 @@ pub(super) enum Coordinators {
     Busy(Option<Micros>),
 }
 
-/// What became of a request.
+/// How to proceed after a coordinator's response.
 enum Ended {
     Well,
     Again,
-    /// Its coordinator has moved.
+    /// Look up the coordinator again, then retry.
     LookAgain,
     /// The transaction has to be aborted.
     Abortable(Exception),
@@ -30,14 +30,14 @@ enum Ended {
 }
 
 impl Producer {
-    /// Begins a call of the application. [`Producer::take_call`] tells when it has ended. `None` if the producer has no `transactional.id`.
+    /// Starts a transactional API call and returns its id for `take_call_result`. Returns `None` if the producer has no `transactional.id`.
     pub fn call(&mut self, now: Micros, call: TransactionCall, out: &mut Effects) -> Option<u64> {
         let number = self.transactions.as_mut()?.enqueue_call(call);
         self.poll(now, out);
         Some(number)
     }
 
-    /// How a call ended, once it has: with the name of an exception, or well.
+    /// Removes and returns the result of a call: `None` while it is pending, `Some(None)` if it succeeded, and the exception if it failed.
     pub fn take_call(&mut self, call: u64) -> Option<Option<Exception>> {
         self.transactions.as_mut()?.take_result(call)
     }
@@ -47,7 +47,7 @@ impl Producer {
         self.transactions.as_ref()
     }
 
-    /// Begins the calls that don't have to wait for a `send` to return.
+    /// Starts the queued transactional calls, unless a `send` is still blocked.
     pub(super) fn begin_calls(&mut self, out: &mut Effects) {
         let Some(transactions) = &mut self.transactions else { return };
         while self.waiting.is_empty()
@@ -62,7 +62,7 @@ impl Producer {
         }
     }
 
-    /// Sends the next request to a coordinator. Until it is answered, no records are sent.
+    /// Sends the next request to a coordinator. No records are sent until its response arrives.
     pub(super) fn poll_coordinators(&mut self, now: Micros, out: &mut Effects) -> Coordinators {
         let Some(transactions) = &self.transactions else { return Coordinators::Idle };
         if transactions.status != TransactionStatus::FatalError && self.identity.has_gap() {
@@ -120,7 +120,7 @@ impl Producer {
             Ask::InitProducerId => {
                 let timeout_ms = i32::try_from(self.config.transaction_timeout / MILLISECOND).unwrap_or(i32::MAX);
                 if timeout_ms == 0 {
-                    // Such a request can't be built, and the sender forgets it (InitProducerIdRequest.Builder.build).
+                    // Kafka cannot build a request with a zero timeout, and the sender drops it (InitProducerIdRequest.Builder.build).
                     return Coordinators::Idle;
                 }
                 Request::Transaction(TransactionRequest::InitProducerId { id, timeout_ms, known: None })
@@ -142,7 +142,7 @@ impl Producer {
         Coordinators::Busy(None)
     }
 
-    /// Handles the answer of a coordinator, if this is one. Returns whether it was.
+    /// Handles `reply` if it belongs to the in-flight coordinator request. Returns whether it did.
     pub(super) fn on_coordinator(&mut self, reply: &Reply, out: &mut Effects) -> bool {
         let Some(transactions) = &mut self.transactions else { return false };
         if transactions.in_flight.as_ref().is_none_or(|(call, ..)| *call != reply.call) {
@@ -175,7 +175,7 @@ impl Producer {
         true
     }
 
-    /// The connection to a coordinator was closed, so its answer won't come.
+    /// Retries the in-flight coordinator request if it was sent to `node`, whose connection was closed.
     pub(super) fn lose_coordinator(&mut self, node: NodeId) {
         let Some(transactions) = &mut self.transactions else { return };
         if let Some((_, _, handler)) = transactions.in_flight.take_if(|(_, to, _)| *to == node) {
@@ -225,7 +225,7 @@ impl Producer {
         }
     }
 
-    /// Every transaction has an epoch of its own, in which each partition starts again at sequence number 0.
+    /// Adopts a new producer id and epoch. Each transaction has its own epoch, in which every partition restarts at sequence number 0.
     fn take_identity(&mut self, producer: ProducerIdAndEpoch, out: &mut Effects) {
         let ProducerIdAndEpoch { id: producer_id, epoch } = producer;
         if self.identity.producer().is_none_or(|(id, _)| id != producer_id) {
@@ -237,7 +237,7 @@ impl Producer {
         }
     }
 
-    /// Aborts an open transaction before the producer closes. Returns false once there is none, or it has taken too long.
+    /// Aborts an open transaction before the producer closes. Returns `false` once no transaction is open or the close deadline has passed.
     pub(super) fn abort_to_close(&mut self, now: Micros, out: &mut Effects) -> bool {
         let Some(transactions) = self.transactions.as_mut().filter(|transactions| transactions.is_ongoing()) else { return false };
         if now >= self.close_by {
@@ -265,7 +265,7 @@ impl Producer {
         }
     }
 
-    /// A batch has failed, and with it the transaction.
+    /// Fails the current transaction because one of its batches failed.
     pub(super) fn on_batch_failure(&mut self, error: ErrorCode, out: &mut Effects) {
         if let Some(transactions) = &mut self.transactions {
             let is_news = transactions.on_failure(error);
@@ -273,8 +273,8 @@ impl Producer {
         }
     }
 
-    /// `send` has failed before its record came into a batch. That fails the transaction too; without one, `send` answers with the exception
-    /// returned, and the producer can go on (`KafkaProducer.doSend`).
+    /// Handles a `send` that failed before its record was appended to a batch, which also fails the transaction. If no transaction can be
+    /// failed, returns the exception that `send` throws instead, and the producer stays usable (`KafkaProducer.doSend`).
     pub(super) fn on_send_failure(&mut self, error: ErrorCode, out: &mut Effects) -> Option<Exception> {
         if let Some(transactions) = &self.transactions
             && !transactions.can_fail()
@@ -285,7 +285,8 @@ impl Producer {
         None
     }
 
-    /// Drops the batches of a failed or aborted transaction. Those that may have been written wait for their outcomes.
+    /// Drops the batches of a failed or aborted transaction. Unless the error is fatal, batches that may have been written are kept until
+    /// they complete.
     fn drop_batches(&mut self, now: Micros, out: &mut Effects) {
         let Some(transactions) = &self.transactions else { return };
         let (reason, all) = match transactions.status {
@@ -308,7 +309,7 @@ fn state_failure(transactions: &Transactions, is_news: bool, out: &mut Effects) 
     }
 }
 
-/// How to find the coordinator of a request again; `None` if any broker can answer it.
+/// Returns the FindCoordinator request needed before retrying `ask`, or `None` if any broker can handle `ask`.
 fn look_up(ask: &Ask) -> Option<Ask> {
     match ask {
         Ask::FindCoordinator | Ask::FindGroupCoordinator(_) => None,
@@ -317,7 +318,7 @@ fn look_up(ask: &Ask) -> Option<Ask> {
     }
 }
 
-/// `InitProducerIdHandler` and `EndTxnHandler`.
+/// Classifies an error as `InitProducerIdHandler` and `EndTxnHandler` do.
 fn judge_error(ask: &Ask, error: ErrorCode) -> Ended {
     use ErrorCode as E;
     let ends = matches!(ask, Ask::End { .. });
@@ -331,7 +332,7 @@ fn judge_error(ask: &Ask, error: ErrorCode) -> Ended {
     }
 }
 
-/// `TxnOffsetCommitHandler`.
+/// Classifies an error as `TxnOffsetCommitHandler` does.
 fn judge_offsets(error: ErrorCode) -> Ended {
     use ErrorCode as E;
     match error {

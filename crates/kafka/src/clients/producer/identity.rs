@@ -1,4 +1,4 @@
-//! The producer id, epoch and sequence numbers of an idempotent producer (`TransactionManager`, the part that has nothing to do with transactions).
+//! The producer id, epoch and sequence numbers of an idempotent producer (the non-transactional part of `TransactionManager`).
 
 use super::accumulator::{Accumulator, BatchId, sequence_after};
 use crate::effect::CallId;
@@ -17,6 +17,7 @@ struct Sequences {
     in_flight: BTreeSet<(i32, BatchId)>,
 }
 
+/// The producer id and epoch, and the sequence numbers of each partition.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Identity {
     producer: Option<(i64, i16)>,
@@ -24,7 +25,7 @@ pub(super) struct Identity {
     pub(super) request: Option<(CallId, NodeId)>,
     /// How many InitProducerId requests have failed in a row.
     pub(super) attempts: u32,
-    /// When to send the next one.
+    /// When to send the next InitProducerId request.
     pub(super) retry_at: Micros,
     partitions: SortedMap<TopicPartition, Sequences>,
     /// Partitions that have to start again at sequence number 0, in a new epoch.
@@ -51,8 +52,8 @@ impl Identity {
         self.partitions.get(partition).is_none_or(|s| sequence == sequence_after(s.last_acked, 1))
     }
 
-    /// Resolves batches of unknown outcome once nothing else of their partition is in flight, and bumps the epoch if necessary
-    /// (`TransactionManager.bumpIdempotentEpochAndResetIdIfNeeded`). Returns whether it did.
+    /// Resolves batches with an unknown outcome once their partition has nothing else in flight, and bumps the epoch if necessary
+    /// (`TransactionManager.bumpIdempotentEpochAndResetIdIfNeeded`). Returns whether the epoch was bumped or the producer id reset.
     pub(super) fn settle(&mut self, batches: &mut Accumulator) -> bool {
         let drained: Vec<TopicPartition> = self.unresolved.keys().filter(|p| !self.has_in_flight(p)).cloned().collect();
         for partition in drained {
@@ -68,7 +69,7 @@ impl Identity {
         let rewrite = std::mem::take(&mut self.rewrite);
         let Some((id, epoch)) = self.producer else { return false };
         if epoch == i16::MAX {
-            // With a new producer id, every partition starts again once its batches are done.
+            // The epoch is exhausted, so request a new producer id. Each partition restarts its sequence once its batches complete.
             self.producer = None;
             self.attempts = 0;
             self.rewrite = rewrite;
@@ -85,7 +86,7 @@ impl Identity {
         self.restart(rewrite, batches);
     }
 
-    /// Gives a transactional producer the epoch of its next transaction.
+    /// Sets the id and epoch for a transactional producer's next transaction, and resets all sequence numbers.
     pub(super) fn restart_all(&mut self, producer_id: i64, epoch: i16) {
         self.producer = Some((producer_id, epoch));
         self.partitions.clear();
@@ -93,7 +94,8 @@ impl Identity {
         self.rewrite.clear();
     }
 
-    /// Whether a transactional producer can't tell which of its batches were written (`maybeResolveSequences`).
+    /// Resolves the partitions that have nothing in flight. Returns whether any of them has a batch that may or may not have been written
+    /// (`maybeResolveSequences`).
     pub(super) fn has_gap(&mut self) -> bool {
         let drained: Vec<TopicPartition> = self.unresolved.keys().filter(|p| !self.has_in_flight(p)).cloned().collect();
         let mut gap = false;
@@ -153,7 +155,7 @@ impl Identity {
         sequences.in_flight.first().is_some_and(|(first, _)| *first != base_sequence)
     }
 
-    /// Gives a batch its producer id, epoch and sequence number before it is first sent.
+    /// Assigns a batch its producer id, epoch and sequence number before it is first sent.
     pub(super) fn stamp(&mut self, id: BatchId, batches: &mut Accumulator) {
         let Some(producer) = self.producer else { return };
         let Some(batch) = batches.get_mut(id) else { return };
@@ -189,7 +191,8 @@ impl Identity {
         }
     }
 
-    /// A batch failed. With `renumber`, it was certainly not written, so its sequence numbers leave a gap.
+    /// Removes a failed batch. `renumber` means that it was certainly not written, so the partition must be renumbered to close the
+    /// sequence gap.
     pub(super) fn on_failed(&mut self, partition: &TopicPartition, id: BatchId, base_sequence: i32, renumber: bool) {
         if let Some(sequences) = self.partitions.get_mut(partition) {
             sequences.in_flight.remove(&(base_sequence, id));
@@ -199,7 +202,7 @@ impl Identity {
         }
     }
 
-    /// A batch expired that may have been written. The partition's next batches wait until the ones in flight are done.
+    /// Marks a partition whose expired batch may have been written. Its new batches wait until those in flight complete.
     pub(super) fn mark_unresolved(&mut self, partition: &TopicPartition, next_sequence: i32) {
         let known = self.unresolved.entry(partition.clone()).or_insert(next_sequence);
         *known = (*known).max(next_sequence);

@@ -1,4 +1,4 @@
-//! The producer: takes records, chooses their partitions, sends them, and reports one outcome for each (`KafkaProducer`).
+//! The producer: accepts records, chooses their partitions, sends them in batches, and reports one outcome per record (`KafkaProducer`).
 
 mod accumulator;
 mod config;
@@ -16,8 +16,8 @@ use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
 use crate::protocol::Broken;
 use crate::record::{BATCH_HEADER_BYTES, Record, RecordId, Topic, TopicPartition};
-use crate::timer::{Alarm, ProducerTimer, Timer};
 use crate::sim::{MILLISECOND, Micros, NodeId, SortedMap};
+use crate::timer::{Alarm, ProducerTimer, Timer};
 use accumulator::{Accumulator, Appended, Batch, BatchId};
 pub use config::{Partitioner, ProducerConfig};
 use coordinators::Coordinators;
@@ -29,7 +29,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 pub use transaction::{GroupOffsets, TransactionCall, TransactionStatus, Transactions};
 
-/// A record that waits for metadata or memory.
+/// A record whose `send` is blocked on metadata or buffer memory.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 struct Waiting {
     id: RecordId,
@@ -47,6 +47,7 @@ struct InFlight {
     batches: Vec<(TopicPartition, BatchId)>,
 }
 
+/// A simulated producer, which may be idempotent or transactional.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Producer {
     node: NodeId,
@@ -58,19 +59,20 @@ pub struct Producer {
     transactions: Option<Transactions>,
     partitioners: Partitioners,
     waiting: VecDeque<Waiting>,
-    /// So many of the first lack metadata that this version doesn't have: only a newer one changes that.
+    /// A metadata version, and how many records at the front of `waiting` lack metadata in that version. They are skipped until the version
+    /// changes.
     lacking: (u64, usize),
     waits_for_memory: bool,
     calls: SortedMap<CallId, InFlight>,
-    /// The latest batches that have ended, oldest first.
+    /// The most recently completed batches, oldest first.
     ended: VecDeque<Rc<Batch>>,
-    /// Earlier producers of this name used the numbers before the first.
+    /// The number of this producer's first record. Lower numbers belong to earlier producers with the same name.
     first_number: u32,
     next_number: u32,
-    /// When the timers already set will fire.
+    /// Tracks the timers that are already scheduled.
     alarm: Alarm,
     closing: bool,
-    /// When to give up aborting an open transaction.
+    /// The deadline for aborting an open transaction while closing.
     close_by: Micros,
     closed: bool,
 }
@@ -79,7 +81,7 @@ pub struct Producer {
 enum Append {
     Done,
     Failed(ErrorCode),
-    /// A transactional producer may not send now.
+    /// `send` throws this exception, for example because the transaction's state does not allow sending.
     Refused(Exception),
     /// The topic or partition is unknown.
     NeedsMetadata,
@@ -87,7 +89,7 @@ enum Append {
 }
 
 impl Producer {
-    /// `first_number` is the number of its first record. No earlier producer of this name may have used it.
+    /// Creates a producer whose records are numbered from `first_number`. No earlier producer with the same name may have used that number.
     pub fn new(node: NodeId, config: ProducerConfig, bootstrap: Vec<NodeId>, first_number: u32) -> Self {
         Producer {
             node,
@@ -121,17 +123,17 @@ impl Producer {
         &self.metadata
     }
 
-    /// Records without an outcome yet.
+    /// The number of records that have no outcome yet.
     pub fn pending_records(&self) -> usize {
         self.waiting.len() + self.accumulator.record_count()
     }
 
-    /// Since when a record has been waiting for a partition, or for room in the buffer.
+    /// When the oldest record that is still blocked on metadata or buffer memory was sent.
     pub fn waits_for_metadata_since(&self) -> Option<Micros> {
         self.waiting.front().map(|first| first.sent_at)
     }
 
-    /// Whether it sent this record, and not an earlier producer of its name.
+    /// Whether this producer instance sent the record, as opposed to an earlier producer with the same name.
     pub fn has_sent(&self, record: RecordId) -> bool {
         record.producer == self.node.0 && record.number >= self.first_number
     }
@@ -147,7 +149,8 @@ impl Producer {
         self.poll(now, out);
     }
 
-    /// Sends a record as soon as the application comes to it, which may be interrupted until `at`. A fact tells its outcome, now or later.
+    /// Sends a record at time `at`, which is later than `now` if the application is interrupted until then. The outcome is emitted as a
+    /// fact, now or later.
     #[allow(clippy::too_many_arguments)]
     pub fn send(
         &mut self,
@@ -182,7 +185,7 @@ impl Producer {
         self.poll(now, out);
     }
 
-    /// A connection was lost. Its calls end with replies of their own.
+    /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
     pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
         self.metadata.on_lost(now, peer, why);
         self.poll(now, out);
@@ -194,7 +197,7 @@ impl Producer {
         self.poll(now, out);
     }
 
-    /// Sends everything at once, waits for all outcomes, and ends the process.
+    /// Flushes all batches, waits for their outcomes, and ends the process.
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
         self.closing = true;
         self.close_by = now + self.config.delivery_timeout;
@@ -216,13 +219,13 @@ impl Producer {
             Coordinators::Busy(until) => until,
         };
         if self.waits_for_memory {
-            // There may be room again, because a batch was acknowledged or has expired.
+            // Buffer memory may have been freed by a batch that was acknowledged or expired.
             self.append_waiting(now, out);
         }
         let version = self.metadata.version();
         let metadata_at = self.metadata.poll(now, out);
         if self.metadata.version() != version {
-            // It has started again from its bootstrap servers.
+            // The client has rebootstrapped, which cleared its cached leaders.
             self.leave_old_leaders(now, out);
         }
         if self.closing && self.waiting.is_empty() && self.accumulator.is_empty() && !self.abort_to_close(now, out) {
@@ -239,10 +242,11 @@ impl Producer {
         }
     }
 
-    /// Appends waiting records if possible. Returns when the application sends the next one, or when one will have waited for `max.block.ms`.
+    /// Appends blocked records to batches where possible. Returns when the next record is due to be sent, or when the oldest will reach
+    /// `max.block.ms`.
     fn append_waiting(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         self.waits_for_memory = false;
-        // The oldest comes first.
+        // The queue is ordered by send time, so the front record expires first.
         let has_expired = self.waiting.front().is_some_and(|first| first.sent_at + self.config.max_block <= now);
         let (version, lacking) = self.lacking;
         let mut at = if has_expired || version != self.metadata.version() { 0 } else { lacking };
@@ -318,7 +322,7 @@ impl Producer {
         let appended_bytes = self.accumulator.append(now, &partition, appended);
         self.note_appended(&partition, choice, appended_bytes, out);
         out.fact(Fact::RecordSent { record: waiting.id, partition: partition.clone(), key: waiting.key.clone(), choice });
-        // Outside a transaction `send` fails, yet the record stays in the buffer and is written with the next one.
+        // Outside a transaction `send` throws, but the record stays in the buffer and is written in the next transaction.
         match self.transactions.as_mut().map(|transactions| transactions.add_partition(&partition)) {
             Some(Err(exception)) => Append::Refused(exception),
             _ => Append::Done,
@@ -326,5 +330,5 @@ impl Producer {
     }
 }
 
-/// The largest overhead of a record, besides its key and value.
+/// The maximum size of a record, excluding its key and value.
 const RECORD_OVERHEAD_BYTES: i32 = 21;

@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Partitioners {
     sticky: SortedMap<Topic, StickyPartitioner>,
     round_robin: SortedMap<Topic, RoundRobinPartitioner>,
-    /// When a broker last had batches ready, and when these could last be sent (`RecordAccumulator.NodeLatencyStats`).
+    /// For each broker, when batches were last ready for it and when they could last be sent (`RecordAccumulator.NodeLatencyStats`).
     latency: SortedMap<NodeId, (Micros, Micros)>,
 }
 
 impl Partitioners {
-    /// Notes that a broker has batches ready, and whether they can be sent.
+    /// Records that batches are ready for a broker, and whether they could be sent.
     pub(super) fn note_ready(&mut self, now: Micros, node: NodeId, drained: bool) {
         let (ready_at, drained_at) = self.latency.entry(node).or_insert((now, now));
         *ready_at = now;
@@ -33,7 +33,8 @@ impl Partitioners {
 }
 
 impl Producer {
-    /// The partition of a record whose topic has `count` partitions, and how it was chosen. Call [`Producer::note_appended`] afterwards.
+    /// Chooses the partition for a record whose topic has `count` partitions, and returns how it was chosen. Call `update_partitioner`
+    /// after appending the record.
     pub(super) fn choose_partition(&mut self, waiting: &Waiting, count: i32, out: &mut Effects) -> (TopicPartition, PartitionChoice) {
         let topic = &waiting.topic;
         let (partition, choice) = match (waiting.partition, self.config.partitioner, &waiting.key) {
@@ -60,8 +61,8 @@ impl Producer {
         available_order(topic, &with_leader, self.metadata.partition_entries())
     }
 
-    /// The available partitions for the sticky partitioner: with `partitioner.rack.aware` those led in the client's rack, if there are any
-    /// (KIP-1123).
+    /// Returns the candidates for the sticky partitioner. With `partitioner.rack.aware`, these are the partitions whose leader is in the
+    /// client's rack, if there are any (KIP-1123). Otherwise they are all available partitions.
     fn near(&self, topic: &Topic) -> Vec<i32> {
         let available = self.available(topic);
         let Some(rack) = &self.config.rack else { return available };

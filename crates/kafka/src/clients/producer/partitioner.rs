@@ -33,7 +33,8 @@ fn fnv1a(bytes: &[u8]) -> u32 {
     bytes.iter().fold(0x811c_9dc5, |hash: u32, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
 }
 
-/// How a client hashes keys. Clients of other languages don't all do as Java's, so the same key can go to different partitions.
+/// The hash function that a client applies to keys. Some non-Java clients use a different one, so the same key can go to different
+/// partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum KeyHash {
     #[default]
@@ -43,7 +44,7 @@ pub enum KeyHash {
 }
 
 impl KeyHash {
-    /// The partitioners of librdkafka by their own names (`consistent_random` is its default), and those of other clients by the client's.
+    /// The hash function for each librdkafka partitioner name (`consistent_random` is the default) and for other client libraries.
     pub const CLIENTS: &[(&str, KeyHash)] = &[
         ("consistent_random", KeyHash::Crc32),
         ("murmur2_random", KeyHash::Murmur2),
@@ -53,7 +54,7 @@ impl KeyHash {
         ("sarama", KeyHash::Fnv1a),
     ];
 
-    /// Whether this key chooses the partition. To librdkafka's `consistent_random`, an empty key is none; to all others it is a key.
+    /// Whether this key determines the partition. Only librdkafka's `consistent_random` treats an empty key as no key.
     pub fn counts(self, key: &[u8]) -> bool {
         self != KeyHash::Crc32 || !key.is_empty()
     }
@@ -74,7 +75,7 @@ impl KeyHash {
         }
     }
 
-    /// The hash as the client makes it positive.
+    /// Returns the key's hash, converted to a non-negative number in the same way as the client does.
     pub fn positive(self, key: &[u8]) -> u32 {
         let hash = self.hash(key);
         match self {
@@ -90,14 +91,14 @@ impl KeyHash {
     }
 }
 
-/// A topic's available partitions in the client's order: that of a `HashMap` created for the `in_metadata` partitions of the metadata
-/// response.
+/// Orders a topic's available partitions as the Java client does: in the iteration order of a `HashMap` sized for the `in_metadata`
+/// partitions of the metadata response.
 pub fn available_order(topic: &str, with_leader: &[i32], in_metadata: usize) -> Vec<i32> {
     let size = java::table_size(in_metadata, in_metadata);
     java::order_in_table(with_leader.iter().map(|p| (java::topic_partition_hash(topic, *p), *p)), size)
 }
 
-/// Takes `draw` modulo the available partitions, or modulo all `partitions` if none is available.
+/// Picks an available partition using `draw` modulo their count, or one of all `partitions` if none is available.
 fn pick(available: &[i32], partitions: u32, draw: u32) -> i32 {
     match draw.checked_rem(available.len() as u32) {
         Some(index) => available.get(index as usize).copied().unwrap_or(0),
@@ -105,7 +106,7 @@ fn pick(available: &[i32], partitions: u32, draw: u32) -> i32 {
     }
 }
 
-/// How many batches wait for a partition.
+/// The number of batches queued for a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionQueue {
     pub partition: i32,
@@ -120,7 +121,7 @@ struct LoadTable {
 }
 
 impl LoadTable {
-    /// `None` stands for a uniform choice. `queues` counts all queues of the topic, including those that aren't candidates.
+    /// Returns `None` if the choice should be uniform. `queues` counts all queues of the topic, including those that aren't candidates.
     fn new(candidates: &[PartitionQueue], queues: usize) -> Option<LoadTable> {
         let longest = candidates.iter().map(|c| c.batches).max()?;
         let all_equal = candidates.iter().all(|c| c.batches == longest);
@@ -151,7 +152,7 @@ struct Sticky {
 
 /// The built-in partitioner of one topic, for records without a key (BuiltInPartitioner).
 ///
-/// Each `draw` is 32 random bits, of which it drops the sign bit.
+/// Each `draw` supplies 32 random bits, of which the sign bit is ignored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StickyPartitioner {
     sticky_batch_size: u64,
@@ -169,8 +170,8 @@ impl StickyPartitioner {
         self.current.map(|sticky| sticky.partition)
     }
 
-    /// The partition for the next record. `available` are the partitions with a leader, in the order of [`available_order`]; `partitions`
-    /// counts all.
+    /// Returns the partition for the next record. `available` lists the partitions with a leader, in the order of [`available_order`], and
+    /// `partitions` is the total count.
     pub fn partition(&mut self, available: &[i32], partitions: u32, draw: &mut dyn FnMut() -> u32) -> i32 {
         match self.current {
             Some(sticky) => sticky.partition,
@@ -178,8 +179,8 @@ impl StickyPartitioner {
         }
     }
 
-    /// Counts the appended bytes, and chooses again once there are enough. An incomplete batch delays the switch until twice the batch
-    /// size. Returns whether there was a new choice, even if it fell on the same partition.
+    /// Counts the appended bytes and picks a new partition once they reach the batch size. An incomplete batch delays the switch until
+    /// twice the batch size. Returns whether a partition was picked, even if it is the same one.
     pub fn update(
         &mut self,
         appended_bytes: u32,

@@ -1,4 +1,4 @@
-//! What a producer tells of its latest batches, open and ended, to whoever looks inside. Kafka's producer keeps no such list.
+//! Reports a producer's pending and recently completed batches for inspection. Kafka's producer keeps no such history.
 
 use super::Producer;
 use super::accumulator::Batch;
@@ -8,28 +8,29 @@ use crate::sim::{Micros, NodeId};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// How many ended batches a producer remembers.
+/// The number of completed batches kept for reports.
 const KEPT_BATCHES: usize = 64;
-/// How many requests of a batch are remembered: the first and the latest.
+/// The number of requests recorded per batch: the first one and the most recent ones.
 const KEPT_TRIES: usize = 8;
 
-/// A request that carried a batch.
+/// One attempt to send a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Try {
     pub to: NodeId,
     pub sent_at: Micros,
-    /// When it ended without success, why, and when the batch may go again.
+    /// If the attempt failed: the time of the failure, the error, and the earliest retry time.
     pub failed: Option<(Micros, ErrorCode, Micros)>,
 }
 
+/// The stage that a producer batch has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BatchState {
-    /// It may still get records.
+    /// The batch still accepts records.
     Filling,
-    /// It waits to be sent for the first time.
+    /// The batch is waiting for its first send.
     Queued,
     InFlight,
-    /// It waits to be sent again.
+    /// The batch is waiting for a retry.
     Retrying,
     Acknowledged,
     Failed(Exception),
@@ -41,24 +42,25 @@ impl BatchState {
     }
 }
 
+/// A read-only description of a producer batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchReport {
     pub partition: TopicPartition,
     pub records: Vec<RecordId>,
-    /// The sequence number of the first record. It has none before it is first sent, nor without idempotence.
+    /// The sequence number of the first record; `None` before the first send, and without idempotence.
     pub first_sequence: Option<i32>,
-    /// When its first record was appended: `linger.ms` and `delivery.timeout.ms` count from here.
+    /// When the first record was appended. `linger.ms` and `delivery.timeout.ms` count from this time.
     pub created_at: Micros,
-    /// The requests that carried it, the first and the latest.
+    /// The first and the most recent attempts to send the batch.
     pub tries: Vec<Try>,
-    /// How many others there were between them.
+    /// The number of attempts left out of `attempts`.
     pub forgotten: u32,
     pub state: BatchState,
     pub ended_at: Option<Micros>,
 }
 
 impl Batch {
-    /// A request takes it along.
+    /// Records that the batch was sent in a request to `to`.
     pub(super) fn sent(&mut self, now: Micros, to: NodeId) {
         if self.tries.len() == KEPT_TRIES {
             self.tries.remove(1);
@@ -67,7 +69,7 @@ impl Batch {
         self.tries.push(Try { to, sent_at: now, failed: None });
     }
 
-    /// Its request ended without success; it may go again at `retry_at`.
+    /// Records that the last attempt failed and may be retried at `retry_at`.
     pub(super) fn came_back(&mut self, now: Micros, error: ErrorCode, retry_at: Micros) {
         if let Some(last) = self.tries.last_mut() {
             last.failed = Some((now, error, retry_at));
@@ -100,7 +102,7 @@ impl Batch {
 }
 
 impl Producer {
-    /// Remembers how a batch ended: well, or with an error.
+    /// Adds a batch to the history of completed batches, with its error if it failed.
     pub(super) fn remember(&mut self, now: Micros, mut batch: Batch, error: Option<Exception>) -> Rc<Batch> {
         batch.ended = Some((now, error));
         if self.ended.len() == KEPT_BATCHES {
@@ -111,11 +113,12 @@ impl Producer {
         batch
     }
 
-    /// Its latest batches in the order of their sequence numbers; those without one come last, the oldest first.
+    /// Returns the pending and recently completed batches in sequence order. Pending batches without a sequence number come last, oldest
+    /// first.
     pub fn batches(&self) -> Vec<BatchReport> {
         let open = self.accumulator.batches();
         let mut all: Vec<(u64, &Batch)> = self.ended.iter().map(|batch| (0, &**batch)).chain(open).collect();
-        // The sort is stable, and ended batches are in the order of their ends.
+        // The sort is stable, so completed batches without a sequence number stay in completion order.
         all.sort_by_cached_key(|(id, batch)| match batch.producer.filter(|_| batch.base_sequence >= 0) {
             Some(producer) => (0, producer, batch.base_sequence, 0),
             None if batch.ended.is_some() => (0, (-1, -1), 0, 0),
@@ -124,13 +127,13 @@ impl Producer {
         all.into_iter().map(|(_, batch)| batch.report()).collect()
     }
 
-    /// Whether an attempt to send this record has failed. Only the latest batches that have ended are remembered.
+    /// Whether an attempt to send this record has failed. Only pending and recently completed batches are checked.
     pub fn has_retried(&self, record: RecordId) -> bool {
         let mut all = self.accumulator.batches().map(|(_, batch)| batch).chain(self.ended.iter().map(|batch| &**batch));
         all.any(|batch| batch.attempts > 0 && batch.records.iter().any(|appended| appended.id == record))
     }
 
-    /// How many bytes of `buffer.memory` are taken.
+    /// The number of bytes of `buffer.memory` in use.
     pub fn memory_bytes(&self) -> i64 {
         self.accumulator.memory_bytes()
     }
@@ -140,7 +143,7 @@ impl Producer {
         self.identity.producer()
     }
 
-    /// The Produce requests in flight: to whom, and how many records of which partitions.
+    /// Returns the in-flight Produce requests: the destination, and the record count for each partition.
     pub fn requests(&self) -> Vec<(NodeId, Vec<(TopicPartition, usize)>)> {
         let records = |id| self.accumulator.get(id).map_or(0, |batch| batch.records.len());
         let carries = |(partition, id): &(TopicPartition, u64)| (partition.clone(), records(*id));

@@ -7,12 +7,12 @@ use crate::clients::metadata::backoff;
 use crate::effect::{Effects, Reply};
 use crate::errors::{ErrorCode, Exception};
 use crate::fact::Fact;
-use crate::protocol::{LeaderIdAndEpoch, ProducedPartition, Broken, Request, Response};
+use crate::protocol::{Broken, LeaderIdAndEpoch, ProducedPartition, Request, Response};
 use crate::record::TopicPartition;
 use crate::sim::{Micros, NodeId};
 use std::collections::BTreeSet;
 
-/// The error as scenarios print it: a batch that expired ends with a `TimeoutException`.
+/// Maps an error code to the exception that scenarios print. An expired batch fails with a `TimeoutException`.
 pub(super) fn outcome(error: ErrorCode) -> Exception {
     if error == ErrorCode::RequestTimedOut { Exception::TimedOut } else { error.into() }
 }
@@ -82,7 +82,7 @@ impl Producer {
         }
     }
 
-    /// Sends all batches that are ready. Returns when more will be.
+    /// Sends all batches that are ready. Returns when the next batch can be sent.
     pub(super) fn send_ready(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let at_once = self.closing || self.waits_for_memory || self.transactions.as_ref().is_some_and(Transactions::is_completing);
         let sendable = self.accumulator.sendable(now, self.config.linger, at_once, &self.metadata);
@@ -165,8 +165,8 @@ impl Producer {
         true
     }
 
-    /// Closes connections that are still being opened to former leaders. Their batches must not wait for the connection's setup timeout before
-    /// they go to the new leader.
+    /// Closes connections to former leaders that are still being established, so that their batches can go to the new leader without
+    /// waiting for the connection setup timeout.
     pub(super) fn leave_old_leaders(&mut self, now: Micros, out: &mut Effects) {
         let metadata = &self.metadata;
         let moved = |(partition, _): &(TopicPartition, BatchId), to| metadata.leader(partition).is_some_and(|(leader, _)| leader != to);
@@ -211,7 +211,7 @@ impl Producer {
                 Ok(Response::Error(error)) => (*error, -1),
                 Ok(_) => (ErrorCode::UnknownServerError, -1),
                 Err(Broken::Unreachable) => {
-                    // It was never sent, so it goes back into the queue without counting as an attempt.
+                    // The request was never sent, so the batch is re-enqueued without counting an attempt.
                     if let Some(batch) = self.accumulator.get_mut(id) {
                         batch.tries.pop();
                         self.accumulator.reenqueue(id);

@@ -1,4 +1,4 @@
-//! What a transactional producer may do, and its requests to the coordinators (`TransactionManager`).
+//! The state machine of a transactional producer, and its queue of requests to the coordinators (`TransactionManager`).
 
 use crate::effect::CallId;
 use crate::errors::{ErrorCode, Exception};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
-/// What the application calls. It blocks until the call has ended.
+/// A transactional API call. The application blocks until the call completes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionCall {
     /// `initTransactions`.
@@ -25,15 +25,15 @@ pub enum TransactionCall {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupOffsets {
     pub group: Rc<str>,
-    /// Of the classic protocol, or the member's epoch.
+    /// The generation with the classic protocol, or the member epoch with the consumer protocol.
     pub generation: i32,
     pub member_id: Rc<str>,
-    /// Only static members have one.
+    /// The `group.instance.id` of a static member.
     pub instance_id: Option<Rc<str>>,
     pub offsets: Vec<(TopicPartition, i64)>,
 }
 
-/// `TransactionManager.State`.
+/// The state of a transactional producer (`TransactionManager.State`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TransactionStatus {
     Uninitialized,
@@ -44,7 +44,7 @@ pub enum TransactionStatus {
     Aborting,
     /// The transaction can only be aborted.
     AbortableError,
-    /// The producer can do nothing more.
+    /// The producer is unusable and must be closed.
     FatalError,
 }
 
@@ -64,10 +64,10 @@ impl TransactionStatus {
     }
 }
 
-/// Identifies a result that calls wait for. After a timeout, the same call can wait for it again.
+/// Identifies the result that a call waits for. A call that is repeated after a timeout waits for the same result.
 pub(super) type ResultId = u64;
 
-/// A request to a coordinator, the most urgent kind first (`TransactionManager.Priority`).
+/// A request to a coordinator. The variants are in descending order of priority (`TransactionManager.Priority`).
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub(super) enum Ask {
     FindCoordinator,
@@ -88,19 +88,21 @@ impl Ask {
     }
 }
 
+/// A queued coordinator request and the result that it completes (`TransactionManager.TxnRequestHandler`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Handler {
     pub(super) ask: Ask,
     pub(super) result: ResultId,
-    /// It waits for `retry.backoff.ms` before it is sent.
+    /// Whether this is a retry, which waits for `retry.backoff.ms` before it is sent.
     pub(super) is_retry: bool,
 }
 
+/// The transactional state of a producer with a `transactional.id` (`TransactionManager`).
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Transactions {
     pub id: Rc<str>,
     pub status: TransactionStatus,
-    /// Why the status is an error.
+    /// The exception that caused the current error status.
     pub last_error: Option<Exception>,
     pub(super) coordinator: Option<NodeId>,
     pub(super) group_coordinator: Option<NodeId>,
@@ -109,9 +111,9 @@ pub struct Transactions {
     pub(super) next: Option<(Micros, Handler)>,
     pub(super) in_flight: Option<(CallId, NodeId, Handler)>,
     partitions: BTreeSet<TopicPartition>,
-    /// Whether anything was sent in the transaction, so that the coordinator may know of it.
+    /// Whether any record or offset was added to the transaction, so that the coordinator may know about it.
     started: bool,
-    /// The last call that changes the status, until the application has seen its result (`PendingStateTransition`).
+    /// The last call that changed the status, until the application has taken its result (`PendingStateTransition`).
     transition: Option<(ResultId, TransactionStatus)>,
     results: SortedMap<ResultId, Option<Exception>>,
     /// Calls that have to wait until an earlier `send` returns.
@@ -141,7 +143,7 @@ impl Transactions {
         }
     }
 
-    // ---- calls of the application
+    // ---- calls from the application
 
     fn number(&mut self) -> u64 {
         self.last_number += 1;
@@ -154,7 +156,7 @@ impl Transactions {
         number
     }
 
-    /// How a call ended, once it has: with an exception, or well.
+    /// Removes and returns the result of a call: `None` while it is pending, `Some(None)` if it succeeded, and the exception if it failed.
     pub(super) fn take_result(&mut self, call: u64) -> Option<Option<Exception>> {
         let result = *self.waits.get(&call)?;
         let ended = *self.results.get(&result)?;
@@ -164,7 +166,7 @@ impl Transactions {
         Some(ended)
     }
 
-    /// Carries out a call. What takes time goes into the queue.
+    /// Starts a call. It completes immediately unless it has to queue a request to a coordinator.
     pub(super) fn begin_call(&mut self, number: u64, call: TransactionCall) {
         let result = match call {
             TransactionCall::Init => self.change(TransactionStatus::Initializing, Ask::InitProducerId),
@@ -212,7 +214,7 @@ impl Transactions {
     /// Begins a call that changes the status and then waits for a coordinator (`handleCachedTransactionRequestResult`).
     fn change(&mut self, to: TransactionStatus, ask: Ask) -> Result<Option<ResultId>, Exception> {
         match self.transition {
-            // It timed out before, and the application tries again.
+            // The application is retrying a call that timed out.
             Some((result, status)) if status == to => return Ok(Some(result)),
             Some(_) => return Err(Exception::IllegalState),
             None => {}
@@ -230,7 +232,7 @@ impl Transactions {
         if self.transition.is_some() { Err(Exception::IllegalState) } else { Ok(()) }
     }
 
-    /// Fails as long as there is an error (`maybeFailWithError`).
+    /// Returns an exception if the producer is in an error state (`maybeFailWithError`).
     fn fail_with_error(&self) -> Result<(), Exception> {
         match self.last_error.filter(|_| self.has_error()) {
             None => Ok(()),
@@ -250,7 +252,7 @@ impl Transactions {
         Ok(())
     }
 
-    /// Whether a record may be sent to a partition now; if so, the partition belongs to the transaction (`maybeAddPartition`).
+    /// Adds a partition to the transaction, or fails if records cannot be sent now (`maybeAddPartition`).
     pub(super) fn add_partition(&mut self, partition: &TopicPartition) -> Result<(), Exception> {
         self.fail_with_error()?;
         self.require_no_transition()?;
@@ -266,7 +268,7 @@ impl Transactions {
 
     // ---- getters
 
-    /// Why `send` fails at once, without leaving the record in the buffer.
+    /// The exception that `send` throws before it buffers the record, if the producer is in an error state.
     pub(super) fn error_of_send(&self) -> Option<Exception> {
         self.fail_with_error().err()
     }
@@ -280,12 +282,12 @@ impl Transactions {
         matches!(self.status, TransactionStatus::AbortableError | TransactionStatus::FatalError)
     }
 
-    /// Whether everything has to be sent at once, because the transaction ends.
+    /// Whether the transaction is being committed or aborted, so that all batches must be flushed.
     pub(super) fn is_completing(&self) -> bool {
         matches!(self.status, TransactionStatus::Committing | TransactionStatus::Aborting)
     }
 
-    /// Whether closing the producer has to wait, and to abort first.
+    /// Whether a transaction is open or completing. Closing the producer must then abort it or wait for it.
     pub(super) fn is_ongoing(&self) -> bool {
         self.is_completing() || matches!(self.status, TransactionStatus::InTransaction | TransactionStatus::AbortableError)
     }
@@ -297,13 +299,13 @@ impl Transactions {
 
     // ---- errors
 
-    /// The transaction has to be aborted (`transitionToAbortableError`). Returns whether that is news.
+    /// Marks the transaction as one that must be aborted (`transitionToAbortableError`). Returns whether the status changed.
     pub(super) fn fail_transaction(&mut self, exception: Exception) -> bool {
         if self.status == TransactionStatus::Aborting {
             return false;
         }
         if !self.can_fail() {
-            // Such a change can't be undone when the sender's thread makes it (KAFKA-14831).
+            // An invalid state transition on the sender thread is fatal (KAFKA-14831).
             return self.fail_for_good(Exception::IllegalState);
         }
         let is_new = self.status != TransactionStatus::AbortableError;
@@ -312,7 +314,7 @@ impl Transactions {
         is_new
     }
 
-    /// The producer can do nothing more (`transitionToFatalError`). Returns whether that is news.
+    /// Makes the producer unusable (`transitionToFatalError`). Returns whether the status changed.
     pub(super) fn fail_for_good(&mut self, exception: Exception) -> bool {
         let is_new = self.status != TransactionStatus::FatalError;
         self.status = TransactionStatus::FatalError;
@@ -323,13 +325,13 @@ impl Transactions {
         is_new
     }
 
-    /// A batch failed, or a request (`maybeTransitionToErrorState`). Returns whether that is news.
+    /// Enters the error state for a failed batch or request (`maybeTransitionToErrorState`). Returns whether the status changed.
     pub(super) fn on_failure(&mut self, error: ErrorCode) -> bool {
         match error {
             ErrorCode::ProducerFenced | ErrorCode::InvalidProducerIdMapping | ErrorCode::UnsupportedVersion => {
                 self.fail_for_good(error.into())
             }
-            // All retries are used up.
+            // A retriable error gets here only when the batch can no longer be retried.
             error if error.is_retriable() || error == ErrorCode::InvalidTxnState => {
                 self.fail_transaction(ErrorCode::TransactionAbortable.into())
             }
@@ -355,7 +357,7 @@ impl Transactions {
         }
     }
 
-    /// Looks for a coordinator before anything else is sent to it.
+    /// Clears the cached coordinator and queues a FindCoordinator request, which is sent before any other request.
     pub(super) fn find_coordinator(&mut self, ask: Ask) {
         match &ask {
             Ask::FindCoordinator => self.coordinator = None,
@@ -364,7 +366,7 @@ impl Transactions {
         self.enqueue(ask);
     }
 
-    /// The next request to be sent (`nextRequest`). The end of a transaction waits until all batches are done.
+    /// Dequeues the next request to send (`nextRequest`). EndTxn waits until all batches have completed.
     pub(super) fn next_request(&mut self, has_batches: bool) -> Option<Handler> {
         loop {
             let first = (0..self.queue.len()).min_by_key(|at| self.queue.get(*at).map(|handler| handler.ask.priority()))?;
@@ -377,7 +379,7 @@ impl Transactions {
             if self.has_error() && !may_look {
                 self.finish(&handler, self.last_error);
             } else if is_end && !self.started {
-                // The coordinator doesn't know of the transaction.
+                // Skip EndTxn: the transaction is empty, so the coordinator doesn't know about it.
                 self.reset();
                 self.finish(&handler, None);
             } else {
@@ -386,7 +388,7 @@ impl Transactions {
         }
     }
 
-    /// The producer has its id, or a transaction has ended (`resetTransactionState`).
+    /// Returns to `Ready` after the producer got its id or a transaction ended (`resetTransactionState`).
     pub(super) fn reset(&mut self) {
         if self.change_to(TransactionStatus::Ready).is_err() {
             self.fail_for_good(Exception::IllegalState);

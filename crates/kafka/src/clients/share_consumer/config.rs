@@ -1,4 +1,4 @@
-//! A share consumer's configuration, parsed.
+//! The parsed configuration of a share consumer.
 
 use crate::clients::metadata::ClientConfig;
 use crate::config::{Config, ConfigError, Expectation};
@@ -6,7 +6,7 @@ use crate::sim::Micros;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// What only other consumers have (ShareConsumerConfig.SHARE_GROUP_UNSUPPORTED_CONFIGS).
+/// Consumer settings that a share consumer rejects (ShareConsumerConfig.SHARE_GROUP_UNSUPPORTED_CONFIGS).
 const UNSUPPORTED: &[&str] = &[
     "auto.offset.reset",
     "enable.auto.commit",
@@ -20,6 +20,7 @@ const UNSUPPORTED: &[&str] = &[
     "group.remote.assignor",
 ];
 
+/// The share consumer settings that the simulation uses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ShareConsumerConfig {
     pub client: ClientConfig,
@@ -40,7 +41,11 @@ pub struct ShareConsumerConfig {
 }
 
 impl ShareConsumerConfig {
-    /// Parses a configuration. The error is one that Kafka would report.
+    /// Parses a configuration.
+    ///
+    /// # Errors
+    ///
+    /// Fails, as Kafka does, if a setting is present that share consumers do not support.
     pub fn new(config: &Config) -> Result<Self, ConfigError> {
         if let Some(name) = UNSUPPORTED.iter().find(|name| config.is_set(name)) {
             let expected = Expectation::Rule("nothing: share consumers don't have it".into());

@@ -1,5 +1,5 @@
-//! A share consumer's place in its group: the coordinator and the heartbeats that bring its partitions (ShareMembershipManager,
-//! ShareHeartbeatRequestManager).
+//! A share consumer's group membership: finds the coordinator and sends heartbeats, whose responses carry the assignment
+//! (ShareMembershipManager, ShareHeartbeatRequestManager).
 
 use super::ShareConsumer;
 use crate::clients::coordinator::CoordinatorSearch;
@@ -24,17 +24,17 @@ pub(super) struct Membership {
     group: Rc<str>,
     /// Chosen by the member itself.
     pub(super) member_id: Rc<str>,
-    /// 0 while it is no member.
+    /// The member epoch; 0 while the consumer is not in the group.
     epoch: i32,
     pub(super) assignment: Vec<TopicPartition>,
     coordinator: Option<NodeId>,
     search: CoordinatorSearch,
-    /// The heartbeat under way, with its epoch.
+    /// The in-flight heartbeat and the epoch that it carries.
     heartbeat: Option<(CallId, i32)>,
     heartbeat_at: Micros,
-    /// It has left because the application polled too seldom, and comes back with the next poll.
+    /// Whether the member left because it exceeded `max.poll.interval.ms`. It rejoins on the next poll.
     stale: bool,
-    /// An error that only another configuration can cure.
+    /// Whether a heartbeat failed with a non-retriable error.
     fatal: bool,
     left: bool,
 }
@@ -57,7 +57,6 @@ impl Membership {
         }
     }
 
-    /// Chooses its id.
     pub(super) fn begin(&mut self, rng: &mut Rng) {
         self.member_id = format!("{}-{}", self.client_id, java::uuid(rng)).into();
     }
@@ -70,7 +69,7 @@ impl Membership {
         self.left
     }
 
-    /// Sends the next heartbeat at once.
+    /// Makes the next heartbeat due immediately.
     pub(super) fn hurry(&mut self, now: Micros) {
         self.heartbeat_at = now;
     }
@@ -83,7 +82,7 @@ impl Membership {
 }
 
 impl ShareConsumer {
-    /// Finds the coordinator and sends heartbeats. Returns when to call it again.
+    /// Finds the coordinator and sends heartbeats. Returns when to poll again.
     pub(super) fn poll_group(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let closes = self.close_by.is_some();
         if closes && self.has_sessions() {
@@ -169,7 +168,7 @@ impl ShareConsumer {
         }
     }
 
-    /// It is no member any more, and joins again unless it closes.
+    /// Resets the member epoch and drops the assignment. The consumer then rejoins unless it is closing.
     fn lose_membership(&mut self, out: &mut Effects) {
         let m = &mut self.membership;
         m.epoch = 0;

@@ -1,5 +1,5 @@
-//! A member of a share group (KIP-932): polls by itself, and answers for what it gets, at the next poll or when the application says so
-//! (KafkaShareConsumer, ShareConsumeRequestManager).
+//! A member of a share group (KIP-932). It polls continuously and acknowledges records either implicitly on the next poll or explicitly at
+//! the application's request (KafkaShareConsumer, ShareConsumeRequestManager).
 
 mod config;
 mod membership;
@@ -13,8 +13,8 @@ use crate::fact::Fact;
 use crate::protocol::share::{Acknowledgement, ShareRequest};
 use crate::protocol::{Broken, Request};
 use crate::record::{Topic, TopicPartition};
-use crate::timer::{Alarm, ConsumerTimer, Timer};
 use crate::sim::{Micros, NodeId, SECOND, SortedMap};
+use crate::timer::{Alarm, ConsumerTimer, Timer};
 pub use config::ShareConsumerConfig;
 use membership::Membership;
 use records::{Commit, Delivered, Leader};
@@ -25,31 +25,33 @@ use std::rc::Rc;
 /// How long `close` may take (`ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`).
 const CLOSE_TIMEOUT: Micros = 30 * SECOND;
 
+/// A simulated share consumer, together with the application loop that polls it.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ShareConsumer {
     config: ShareConsumerConfig,
     topics: Vec<Topic>,
     metadata: ClientMetadata,
     membership: Membership,
-    /// The brokers it has sessions with.
+    /// The share session with each partition leader.
     leaders: SortedMap<NodeId, Leader>,
-    /// Which of them it asked last.
+    /// A counter that rotates which leader is fetched from first.
     turn: usize,
     /// Records that the application hasn't polled yet.
     fetched: VecDeque<Delivered>,
-    /// Records that the application has and must answer for, with the leader that gave them.
+    /// Records that the application has received and must acknowledge, each with the leader that delivered it.
     held: SortedMap<(TopicPartition, i64), NodeId>,
-    /// Records whose lock it has renewed. It can answer for them again once a `poll()` has returned them (ShareInFlightBatch.renewedRecords).
+    /// Records whose acquisition lock was renewed. They can be acknowledged again once `poll()` has returned them
+    /// (ShareInFlightBatch.renewedRecords).
     renewed: SortedMap<(TopicPartition, i64), NodeId>,
     received: Received,
     errors: BTreeSet<Exception>,
     /// Whether the application calls `poll()`.
     polling: bool,
     polled_at: Micros,
-    /// The application's answers that are under way.
+    /// The progress of the application's latest explicit acknowledgements.
     commit: Option<Commit>,
     alarm: Alarm,
-    /// Until when it may take to close.
+    /// The deadline for closing, once `close` has been called.
     close_by: Option<Micros>,
     closed: bool,
 }
@@ -81,12 +83,12 @@ impl ShareConsumer {
 
     // ---- getters
 
-    /// The partitions whose records it can get, in ascending order.
+    /// The partitions assigned to this member, in ascending order.
     pub fn assignment(&self) -> &[TopicPartition] {
         &self.membership.assignment
     }
 
-    /// The member's id; the group's coordinator and the leaders know it by this.
+    /// The id by which the group coordinator and the partition leaders know this member.
     pub fn member_id(&self) -> &Rc<str> {
         &self.membership.member_id
     }
@@ -100,40 +102,44 @@ impl ShareConsumer {
         self.polling
     }
 
-    /// Whether the application answers for each record by itself (`share.acknowledgement.mode=explicit`).
+    /// Whether the application acknowledges each record explicitly (`share.acknowledgement.mode=explicit`).
     pub fn is_explicit(&self) -> bool {
         self.config.explicit
     }
 
-    /// How many records the application has that it must answer for.
+    /// The number of records that the application has received and not yet acknowledged.
     pub fn held(&self) -> usize {
         self.held.len() + self.renewed.len()
     }
 
-    /// How many of them wait for an explicit answer.
+    /// The number of records that await an explicit acknowledgement; 0 in implicit mode.
     pub fn unanswered(&self) -> usize {
         if self.config.explicit { self.held() } else { 0 }
     }
 
-    /// Whether answers of the application are under way.
+    /// Whether the application's acknowledgements are still waiting for responses.
     pub fn is_acknowledging(&self) -> bool {
         self.commit.as_ref().is_some_and(|commit| commit.waiting > 0)
     }
 
-    // ---- what the application does
+    // ---- calls from the application
 
-    /// Takes the records received since the last call, ordered by partition and offset, and the names of the errors.
+    /// Takes the records received since the last call, ordered by partition and offset, and the exceptions thrown meanwhile.
     pub fn take_read(&mut self) -> (Vec<super::consumer::ReadRecord>, Vec<Exception>) {
         (self.received.take(), std::mem::take(&mut self.errors).into_iter().collect())
     }
 
-    /// Takes the names of the errors that the last answers ended with.
+    /// Takes the exceptions with which the last acknowledgements failed.
     pub fn take_refusals(&mut self) -> Vec<Exception> {
         self.commit.take().map(|commit| commit.refusals.into_iter().collect()).unwrap_or_default()
     }
 
-    /// Answers for some records, or for all that the application holds. [`ShareConsumer::is_acknowledging`] tells when that is done.
-    /// It is an `IllegalStateException` if it doesn't hold them.
+    /// Acknowledges the given records, or all held records if `records` is `None`. Use [`ShareConsumer::is_acknowledging`] to wait for
+    /// completion.
+    ///
+    /// # Errors
+    ///
+    /// Fails with `IllegalStateException` in implicit mode, or if the application does not hold one of the records.
     pub fn acknowledge(
         &mut self,
         now: Micros,
@@ -151,7 +157,7 @@ impl ShareConsumer {
         Ok(())
     }
 
-    /// The application stops calling `poll()`, or goes on.
+    /// Stops or resumes the application's calls to `poll()`.
     pub fn set_polling(&mut self, now: Micros, polling: bool, out: &mut Effects) {
         if polling != self.polling {
             out.fact(if polling { Fact::PollingResumed } else { Fact::PollingStopped });
@@ -160,7 +166,7 @@ impl ShareConsumer {
         self.poll(now, out);
     }
 
-    /// Wants other topics from now on.
+    /// Replaces the subscribed topics.
     pub fn subscribe(&mut self, now: Micros, topics: Vec<Topic>, out: &mut Effects) {
         self.metadata.want_only(topics.iter().cloned().collect());
         self.topics = topics;
@@ -168,7 +174,7 @@ impl ShareConsumer {
         self.poll(now, out);
     }
 
-    /// Gives back what it holds, leaves the group and ends the process.
+    /// Closes the share sessions, which releases the held records, then leaves the group and ends the process.
     pub fn close(&mut self, now: Micros, out: &mut Effects) {
         self.close_by.get_or_insert(now + CLOSE_TIMEOUT);
         self.poll(now, out);
@@ -206,7 +212,7 @@ impl ShareConsumer {
         self.poll(now, out);
     }
 
-    /// A connection was lost. Its calls end with replies of their own.
+    /// Handles a lost connection. Each in-flight call on it fails with a separate reply.
     pub fn on_lost(&mut self, now: Micros, peer: NodeId, why: Broken, out: &mut Effects) {
         self.membership.on_lost(peer);
         self.metadata.on_lost(now, peer, why);

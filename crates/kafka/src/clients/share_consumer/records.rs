@@ -1,4 +1,5 @@
-//! Records that a share consumer gets, and its answers for them, by the leader that hands them out (ShareSessionHandler, ShareFetchBuffer).
+//! Fetches and acknowledges a share consumer's records, with one share session per partition leader (ShareSessionHandler,
+//! ShareFetchBuffer).
 
 use super::ShareConsumer;
 use crate::effect::{CallId, Effects, Reply};
@@ -14,20 +15,20 @@ use crate::sim::{Micros, NodeId, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A broker that the consumer has a session with.
+/// The consumer's share session with one broker.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Leader {
     /// The epoch of the next request; 0 begins a session.
     epoch: i32,
-    /// What it fetches in the session.
+    /// The partitions in the session.
     partitions: Vec<IdPartition>,
-    /// The request under way; there is one at a time.
+    /// The in-flight request. A session has at most one.
     busy: Option<CallId>,
-    /// After an error, fetching pauses until then.
+    /// The end of the backoff after a failed fetch.
     pause_until: Micros,
-    /// Answers that go with the next fetch. If the application answers for itself, they only say where there were no records.
+    /// Acknowledgements to piggyback on the next fetch. In explicit mode these are only gaps: offsets without a record.
     answers: Acknowledgements,
-    /// Answers that the application waits for, which go alone.
+    /// Acknowledgements that the application waits for. They are sent in a separate ShareAcknowledge request.
     urgent: Acknowledgements,
 }
 
@@ -41,7 +42,7 @@ pub(super) struct Delivered {
     from: NodeId,
 }
 
-/// The application's answers under way (`commitSync`).
+/// The progress of a `commitSync` of acknowledgements.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub(super) struct Commit {
     /// How many partitions have no result yet.
@@ -62,14 +63,14 @@ fn answer(answers: &mut Acknowledgements, partition: &TopicPartition, offset: i6
 }
 
 impl ShareConsumer {
-    /// The application polls: it gets what was fetched, unless it still holds records that it must answer for.
+    /// Simulates the application's `poll()`: delivers the fetched records, unless earlier ones are still unacknowledged.
     pub(super) fn poll_application(&mut self, now: Micros, out: &mut Effects) {
         if !self.polls() {
             return;
         }
         self.polled_at = now;
         if !self.renewed.is_empty() {
-            // A poll returns what was renewed before it returns anything new (ShareConsumerImpl.poll).
+            // A poll returns renewed records before any new ones (ShareConsumerImpl.poll).
             self.held = std::mem::take(&mut self.renewed);
             return;
         }
@@ -89,7 +90,7 @@ impl ShareConsumer {
             if self.config.explicit {
                 self.held.insert((partition, offset), from);
             } else if let Some(leader) = self.leaders.get_mut(&from) {
-                // The next poll, which follows at once, accepts it.
+                // In implicit mode the next poll, which follows immediately, accepts the record.
                 answer(&mut leader.answers, &partition, offset, Some(Acknowledgement::Accept));
             }
         }
@@ -101,7 +102,7 @@ impl ShareConsumer {
         self.polling && self.close_by.is_none() && self.held.is_empty() && !self.is_acknowledging()
     }
 
-    /// Hands the application's answers to the leaders. Renewed records come back with the next `poll()`.
+    /// Queues the application's acknowledgements for their leaders. Renewed records are returned again by the next `poll()`.
     pub(super) fn start_commit(&mut self, records: &[(TopicPartition, i64)], with: Acknowledgement) {
         let mut commit = Commit::default();
         for record in records {
@@ -115,12 +116,12 @@ impl ShareConsumer {
                     }
                 }
                 None => {
-                    // Whoever leads now knows nothing of this member's records.
+                    // The leader has changed or the session is gone, so the member's records can no longer be acknowledged.
                     commit.refusals.insert(ErrorCode::NotLeaderOrFollower.into());
                 }
             }
         }
-        // What had no records goes along (ShareConsumerImpl.acknowledgementsToSend).
+        // Send the pending gap acknowledgements in the same request (ShareConsumerImpl.acknowledgementsToSend).
         for (_, leader) in self.leaders.iter_mut().filter(|(_, leader)| leader.epoch > 0) {
             for (partition, batches) in std::mem::take(&mut leader.answers) {
                 let offsets = batches.iter().flat_map(|batch| (batch.first..=batch.last).map(|offset| (offset, batch.answer)));
@@ -131,12 +132,12 @@ impl ShareConsumer {
         self.commit = Some(commit);
     }
 
-    /// Whether leaders still know this member.
+    /// Whether any share session is still open or has a request in flight.
     pub(super) fn has_sessions(&self) -> bool {
         self.leaders.values().any(|leader| leader.epoch > 0 || leader.busy.is_some())
     }
 
-    /// Sends answers, and asks for more records if the application polls. Returns when to call it again.
+    /// Sends acknowledgements, and fetches more records if the application is polling. Returns when to poll again.
     pub(super) fn poll_leaders(&mut self, now: Micros, out: &mut Effects) -> Option<Micros> {
         let mut wanted: SortedMap<NodeId, Vec<(TopicPartition, TopicId)>> = SortedMap::new();
         let mut leaderless = false;
@@ -173,7 +174,7 @@ impl ShareConsumer {
         out: &mut Effects,
     ) -> Option<Micros> {
         let (group, member_id) = (self.membership.group().clone(), self.membership.member_id.clone());
-        // With a strict limit only one leader is asked at a time.
+        // With `share.acquire.mode=record_limit`, fetch from only one leader at a time.
         let others_busy = self.config.record_limit && self.leaders.iter().any(|(other, leader)| *other != node && leader.busy.is_some());
         let leader = self.leaders.get_mut(&node).filter(|leader| leader.busy.is_none())?;
         let timeout = self.config.client.request_timeout;
@@ -217,7 +218,7 @@ impl ShareConsumer {
         None
     }
 
-    /// The leader's next request, after a reply: the session goes on, or a new one begins.
+    /// Completes the session's in-flight request. Advances the session epoch on success, and resets the session on failure.
     fn end_request(&mut self, reply: &Reply) -> Option<&mut Leader> {
         let leader = self.leaders.get_mut(&reply.from).filter(|leader| leader.busy == Some(reply.call))?;
         leader.busy = None;
@@ -251,7 +252,8 @@ impl ShareConsumer {
         }
     }
 
-    /// Keeps records for the next poll. Where there are none, for instance at a transaction's marker, the consumer says so by itself.
+    /// Buffers the acquired records for the next poll. Acquired offsets without a record, such as transaction markers, are acknowledged as
+    /// gaps.
     fn take_records(&mut self, from: NodeId, got: &SharedRecords) {
         let Some(leader) = self.leaders.get_mut(&from) else { return };
         let data = got.batches.iter().filter(|batch| !matches!(batch.kind, BatchKind::Commit | BatchKind::Abort));
@@ -292,13 +294,13 @@ impl ShareConsumer {
             self.metadata.request_update();
         }
         for (partition, error) in results.iter().filter(|(_, error)| !error.is_none()) {
-            // What couldn't be renewed is no longer held.
+            // Records whose renewal failed are no longer held.
             let answers = acknowledgements.iter().filter(|(of, _)| of == partition).flat_map(|(_, batches)| batches);
             for batch in answers.filter(|batch| batch.answer == Some(Acknowledgement::Renew)) {
                 self.renewed.retain(|(of, offset), _| of != partition || !(batch.first..=batch.last).contains(offset));
             }
             if let Some(commit) = &mut self.commit {
-                // The client can't tell a broken connection from a broker's own fault.
+                // The client cannot distinguish a broken connection from an error in the broker.
                 commit.refusals.insert(error.seen());
             }
         }

@@ -4,10 +4,10 @@ use super::{Assignment, GroupSpec, SubscribedTopic};
 use crate::record::TopicPartition;
 use std::cmp::Ordering;
 
-/// How often all topics are balanced at most.
+/// The maximum number of balancing passes over all topics.
 const MAX_ITERATION_COUNT: usize = 16;
 
-/// The owner of each partition of a topic, and the members that subscribe to it; members by their place in the group.
+/// A topic's subscribers and the owner of each of its partitions. Members are identified by their index in the group.
 struct Topic<'a> {
     topic: &'a SubscribedTopic,
     subscribers: Vec<usize>,
@@ -89,7 +89,7 @@ fn balance_topic(topic: &mut Topic, sizes: &mut [usize]) -> bool {
     if balancer.imbalance(sizes) <= 1 {
         return false;
     }
-    // Each member gives up its last partition first; what it gets now it doesn't give on.
+    // Each member gives up its last partition first. Partitions that it receives in this pass are not moved again.
     let owned = |member: usize| (0..topic.owners.len()).filter(|partition| topic.owners.get(*partition) == Some(&Some(member))).collect();
     let mut to_give: Vec<Vec<usize>> = (0..sizes.len()).map(owned).collect();
     let mut moved = false;
@@ -116,9 +116,9 @@ fn balance_topic(topic: &mut Topic, sizes: &mut [usize]) -> bool {
     moved
 }
 
-/// Hands out the members with the fewest and with the most partitions, as if each then got or lost one (MemberAssignmentBalancer).
+/// Yields the least and the most loaded members, assuming that each one then gains or loses a partition (MemberAssignmentBalancer).
 struct Balancer {
-    /// By their number of partitions when the balancing began.
+    /// The members, sorted by their partition count when balancing began.
     sorted: Vec<usize>,
     least_end: usize,
     least_count: isize,
@@ -161,7 +161,7 @@ impl Balancer {
 
     fn next_least_loaded(&mut self, sizes: &[usize]) -> usize {
         if self.next_least >= self.least_end {
-            // Everybody in the range has got one more, so others may belong to it now.
+            // Every member in the least loaded range has gained a partition, so extend the range to members with the same count.
             self.least_count += 1;
             while self.least_end < self.sorted.len() && self.size(self.least_end, sizes) == self.least_count {
                 self.least_end += 1;
@@ -189,7 +189,7 @@ impl Balancer {
         Some(member)
     }
 
-    /// The member last returned has nothing to give, so it leaves the range.
+    /// Removes the member last returned by `next_most_loaded` from the most loaded range, because it has no partition left to give up.
     fn exclude_most_loaded(&mut self) {
         let index = (self.next_most + 1) as usize;
         if index < self.most_end && self.most_end <= self.sorted.len() {

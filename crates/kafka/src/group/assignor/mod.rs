@@ -1,4 +1,4 @@
-//! The assignors of the coordinator, for groups with the consumer protocol (KIP-848).
+//! The server-side assignors for groups that use the consumer protocol (KIP-848).
 
 mod heterogeneous;
 mod range;
@@ -10,7 +10,7 @@ use crate::sim::SortedMap;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// The names that a member can ask for (`group.remote.assignor`).
+/// A server-side assignor, which a member can select with `group.remote.assignor`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ServerAssignor {
     Uniform,
@@ -22,22 +22,23 @@ pub enum ServerAssignor {
 pub struct SubscribedTopic {
     pub name: Topic,
     pub partitions: i32,
-    /// The order of the topics' ids, which decides between equals.
+    /// The topic's position in topic id order, used to break ties.
     pub rank: usize,
 }
 
+/// A member as input to an assignor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberSpec {
     pub id: Rc<str>,
-    /// Only static members have one.
+    /// The `group.instance.id` of a static member.
     pub instance_id: Option<Rc<str>>,
-    /// Topics that don't exist are left out.
+    /// The subscribed topics that exist.
     pub topics: Vec<Topic>,
-    /// What the last assignment gave it, in ascending order.
+    /// The member's previous target assignment, in ascending order.
     pub current: Vec<TopicPartition>,
 }
 
-/// What an assignor knows of a group (GroupSpec). Topics and members are in the order in which it visits them.
+/// The input to an assignor (GroupSpec). Topics and members are in the order in which the assignor visits them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupSpec {
     pub topics: Vec<SubscribedTopic>,
@@ -46,7 +47,7 @@ pub struct GroupSpec {
     pub homogeneous: bool,
 }
 
-/// The partitions of each member. Members may be missing if nobody gets anything.
+/// The partitions of each member. The map may be empty if there is nothing to assign.
 pub type Assignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
 
 impl ServerAssignor {

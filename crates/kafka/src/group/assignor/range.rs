@@ -1,11 +1,11 @@
-//! The range assignor: the partitions of each topic in equal stretches, the same member first in every topic (RangeAssignor).
+//! The range assignor: splits each topic's partitions into equal ranges, using the same member order for every topic (RangeAssignor).
 
 use super::{Assignment, GroupSpec, MemberSpec};
 use crate::java;
 use crate::record::TopicPartition;
 use std::cmp::Ordering;
 
-/// Static members come first, by instance id.
+/// Orders static members by instance id, followed by dynamic members by member id.
 fn compare(a: &MemberSpec, b: &MemberSpec) -> Ordering {
     match (&a.instance_id, &b.instance_id) {
         (Some(a), Some(b)) => java::compare(a, b),

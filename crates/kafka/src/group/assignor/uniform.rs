@@ -5,7 +5,7 @@ use crate::record::TopicPartition;
 use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 
-/// Every member keeps what it has, up to its share; those below their share get what is free then.
+/// Each member keeps its current partitions up to its quota. The remaining partitions go to members that are below their quota.
 pub(super) fn assign(group: &GroupSpec) -> Assignment {
     let wanted = group.members.first().map(|member| member.topics.as_slice()).unwrap_or_default();
     let topics = || group.topics.iter().filter(|topic| wanted.contains(&topic.name));
@@ -24,7 +24,7 @@ pub(super) fn assign(group: &GroupSpec) -> Assignment {
         let mut has_extra = with_extra > 0;
         let mut quota = total / count + usize::from(has_extra);
         let mut kept = Vec::new();
-        // What it gives up is at the end of its own assignment, whatever the order of the group's topics.
+        // Iterate in the order of the member's own assignment, not of the group's topics, so that it gives up its last partitions.
         for of_topic in member.current.chunk_by(|one, other| one.topic == other.topic) {
             let Some(topic) = of_topic.first().map(|p| &p.topic).filter(|topic| wanted.contains(topic)) else { continue };
             for partition in in_set_order(of_topic, topic) {
@@ -37,7 +37,7 @@ pub(super) fn assign(group: &GroupSpec) -> Assignment {
                 }
             }
         }
-        // Someone after it can take the extra partition, and perhaps has it already.
+        // Leave the extra partition to a later member, which may already own it.
         if quota > 0 && has_extra && count - index > with_extra {
             quota -= 1;
             has_extra = false;

@@ -1,4 +1,4 @@
-//! A connection: the client's socket with its in-flight requests, and the server's socket with those that have arrived.
+//! A connection: the client's socket with its in-flight requests, and the server's socket with the requests it has received.
 
 use super::wire::Link;
 use super::{Delivery, Ticket};
@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// A client, a server, and which of their connections.
+/// Identifies a connection by client, server and the client's connection number.
 pub(super) type Peer = (NodeId, NodeId, u64);
 
+/// A client's request that is queued or in flight.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(super) struct Call<Q> {
     pub(super) call: u64,
@@ -43,27 +44,27 @@ pub(super) struct Connection<Q> {
     pub(super) id: u64,
     pub(super) client: NodeId,
     pub(super) server: NodeId,
-    /// The client's own number for it, which tells its connections to this server apart.
+    /// The client's number for this connection, which distinguishes it from the client's other connections to the same server.
     pub(super) number: u64,
     pub(super) state: State,
     /// Whether the client has its end open.
     pub(super) client_open: bool,
     /// Whether the server has its end open.
     pub(super) server_open: bool,
-    /// Whether one end's machine has lost power. The other end doesn't know that.
+    /// Whether one end's machine has lost power without the other end knowing.
     pub(super) stale: bool,
-    /// Whether the server's process has said which requests it knows (`ApiVersions`). The client sends nothing else before that.
+    /// Whether the server's process has responded to `ApiVersions`. The client sends no other request before that.
     pub(super) greeted: bool,
     pub(super) queued: VecDeque<Call<Q>>,
     pub(super) in_flight: VecDeque<Call<Q>>,
     pub(super) deadline_set: bool,
     pub(super) inbox: VecDeque<Arrived<Q>>,
     pub(super) serving: Option<Arrived<Q>>,
-    /// Calls whose response, once the server sends it, comes so much later, or never (`None`).
+    /// Faults to apply to future responses, as (call id, delay). A delay of `None` breaks the connection instead.
     pub(super) disturbed: Vec<(u64, Option<Micros>)>,
-    /// The link as it is when no command has changed it.
+    /// The link's properties when no command has changed them.
     pub(super) usual: Link,
-    /// The earliest arrival of the next message to the server and to the client, because TCP keeps the order.
+    /// The earliest arrival times of the next messages to the server and to the client. They preserve TCP's ordering.
     pub(super) floor: (Micros, Micros),
 }
 
@@ -95,12 +96,12 @@ impl<Q> Connection<Q> {
         (self.client, self.server, self.number)
     }
 
-    /// The earliest arrival of the next message that this end sends.
+    /// The earliest arrival time of the next message that `from` sends.
     pub(super) fn floor_of(&mut self, from: NodeId) -> &mut Micros {
         if from == self.client { &mut self.floor.0 } else { &mut self.floor.1 }
     }
 
-    /// Hands the next request to the server if it is free.
+    /// Delivers the next request to the server, unless the server is still processing one.
     pub(super) fn serve<A>(&mut self, deliveries: &mut VecDeque<(Origin, Delivery<Q, A>)>) {
         if self.serving.is_none()
             && let Some(next) = self.inbox.pop_front()
@@ -110,7 +111,7 @@ impl<Q> Connection<Q> {
         }
     }
 
-    /// The request that the server works on, as it gets it.
+    /// Builds the delivery of the request that the server is processing.
     pub(super) fn request<A>(&self) -> Option<(Origin, Delivery<Q, A>)> {
         let Arrived { flight, origin, request, .. } = self.serving.as_ref()?;
         let ticket = Ticket { flight: *flight, connection: self.id };

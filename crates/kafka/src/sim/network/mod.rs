@@ -1,7 +1,7 @@
-//! Messages travel on TCP-like connections over links with latency, jitter, loss and cuts.
+//! A simulated network: TCP-like connections over links with latency, jitter, packet loss and cuts.
 //!
-//! A server handles one request at a time of each connection, as Kafka's `SocketServer` does. The network is told which processes run; it knows
-//! nothing else about nodes.
+//! A server handles one request per connection at a time, as Kafka's `SocketServer` does. The caller tells the network which processes are
+//! running; the network knows nothing else about nodes.
 
 mod connection;
 mod fault;
@@ -17,7 +17,7 @@ use std::rc::Rc;
 use wire::{End, OPEN_RETRANSMIT, RETRANSMIT, RETRANSMIT_MAX, Wire};
 pub use wire::{FOREVER, Link};
 
-/// Why a call ended without an answer.
+/// The reason why a call ended without a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Failure {
     /// The request was never sent.
@@ -28,18 +28,18 @@ pub enum Failure {
     TimedOut,
 }
 
-/// What a flight carries.
+/// The payload of a [`Flight`]. `Q` is the request type and `A` the response type.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub enum Body<Q, A> {
     /// Opens a connection (SYN).
     Open,
-    /// Accepts it.
+    /// Accepts a connection.
     Accept,
-    /// Refuses it because no process listens.
+    /// Refuses a connection because no process is listening.
     Refuse,
-    /// A request; `answered` if it gets a response.
+    /// A request. `expects_response` is false for a one-way request.
     Request { call: u64, request: Rc<Q>, answered: bool },
-    /// Repeats the request that it answers.
+    /// A response, together with the request that it belongs to.
     Response { call: u64, request: Rc<Q>, response: A },
     /// Closes the connection.
     Close,
@@ -54,19 +54,19 @@ pub struct Flight<Q, A> {
     pub from: NodeId,
     pub to: NodeId,
     pub sent_at: Micros,
-    /// When it arrives, unless it is held.
+    /// The arrival time, unless the message is `held`.
     pub arrives_at: Micros,
-    /// Whether it doesn't get through: the link is cut, or the receiver's machine has no power.
+    /// Whether the message is blocked, because the link is cut or the receiver's machine has no power.
     pub held: bool,
-    /// What made its sender send it.
+    /// The command or fact that caused the message to be sent.
     pub origin: Origin,
     pub body: Body<Q, A>,
 }
 
-/// Identifies a request at its server until it is answered. Earlier requests sort first.
+/// Identifies a request at its server until the server responds. Earlier requests sort first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ticket {
-    /// The flight that brought the request.
+    /// The id of the flight that delivered the request.
     pub flight: u64,
     pub connection: u64,
 }
@@ -80,20 +80,20 @@ pub enum NetworkEvent {
     Deadline(u64),
     /// Opening a connection may have timed out.
     SetUp(u64),
-    /// The back-off before opening a connection is over.
+    /// The backoff before opening a connection has elapsed.
     Dial(u64),
-    /// A server gets the request of this connection that was held back.
+    /// A held-back request on this connection is delivered to the server.
     Serve(u64),
 }
 
-/// What the network hands to a node.
+/// A request, reply or connection event that the network delivers to a node.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub enum Delivery<Q, A> {
     /// A request to serve.
     Request { to: NodeId, from: NodeId, ticket: Ticket, request: Rc<Q> },
-    /// The end of a call. `Ok(None)` means that a request without an answer has been written.
+    /// The result of a call. `Ok(None)` means that a one-way request has been written to the socket.
     Reply { to: NodeId, from: NodeId, number: u64, call: u64, request: Rc<Q>, result: Result<Option<A>, Failure> },
-    /// A connection was lost. Its calls end with replies of their own.
+    /// The client lost a connection. Each of its calls gets a separate failed `Reply`.
     Lost { to: NodeId, peer: NodeId, number: u64, why: Failure },
     /// The server learns that a client has closed a connection.
     Closed { to: NodeId, connection: u64 },
@@ -109,7 +109,7 @@ const SET_UP_MAX: Micros = 30 * SECOND;
 const ORPHANED: Micros = 102 * SECOND + 200 * MILLISECOND;
 
 impl<Q, A> Delivery<Q, A> {
-    /// The node that gets it.
+    /// The receiving node.
     pub fn to(&self) -> NodeId {
         match self {
             Delivery::Request { to, .. } | Delivery::Reply { to, .. } | Delivery::Lost { to, .. } | Delivery::Closed { to, .. } => *to,
@@ -122,14 +122,14 @@ impl<Q, A> Delivery<Q, A> {
 pub struct Network<Q, A> {
     wire: Wire<Q, A>,
     up: BTreeSet<NodeId>,
-    /// Processes that stand still, while their kernels still accept connections.
+    /// Paused processes. Their kernels still accept connections.
     paused: BTreeSet<NodeId>,
     connections: SortedMap<u64, Connection<Q>>,
     by_peer: SortedMap<Peer, u64>,
     failures: SortedMap<Peer, (u32, Micros)>,
-    /// Clients that look for overdue calls only when they wake, each with the time when it last fell asleep.
+    /// Clients that check for request timeouts only when they wake up, each with the time when it last went to sleep.
     sleepers: SortedMap<NodeId, Micros>,
-    /// Deliveries to nodes with what they come from, to be drained by the owner.
+    /// Pending deliveries to nodes, each with its origin. The caller must drain this queue.
     pub deliveries: VecDeque<(Origin, Delivery<Q, A>)>,
 }
 
@@ -162,7 +162,7 @@ impl<Q, A> Default for Network<Q, A> {
 impl<Q, A> Network<Q, A> {
     // ---- getters
 
-    /// All flights by id, including those that open and close connections.
+    /// All messages in flight, ordered by id, including those that open and close connections.
     pub fn flights(&self) -> impl Iterator<Item = &Flight<Q, A>> {
         self.wire.flights.iter()
     }
@@ -171,7 +171,7 @@ impl<Q, A> Network<Q, A> {
         self.wire.links.get(&(from, to)).copied().unwrap_or_else(|| self.usual_link(from, to))
     }
 
-    /// The link as it is when no command has changed it.
+    /// The link's properties when no command has changed them.
     pub fn usual_link(&self, from: NodeId, to: NodeId) -> Link {
         self.wire.usual_link(from, to)
     }
@@ -181,21 +181,21 @@ impl<Q, A> Network<Q, A> {
         self.connections.get(&flight.connection).is_some_and(|c| if flight.to == c.server { c.server_open } else { c.client_open })
     }
 
-    /// The server whose machine has lost power while a client's request was there, and when that times out.
+    /// The server, if any, whose machine lost power while `client` had a request in flight to it, and when that request times out.
     pub fn silent_server(&self, client: NodeId) -> Option<(NodeId, Micros)> {
         let stale = self.connections.values().filter(|c| c.client == client && c.client_open && c.stale);
         let waiting = stale.filter_map(|c| Some((c.server, c.in_flight.front()?.deadline)));
         waiting.filter(|(_, deadline)| *deadline < FOREVER).min_by_key(|(_, deadline)| *deadline)
     }
 
-    /// When the next message arrives that was lost between two nodes, because TCP sends it again; `None` if there is none.
+    /// When the next retransmitted message between two nodes arrives, or `None` if there is none.
     pub fn resent_at(&self, a: NodeId, b: NodeId) -> Option<Micros> {
         let between = self.wire.flights.iter().filter(|f| [(a, b), (b, a)].contains(&(f.from, f.to)) && !f.held);
         let is_late = |f: &&Flight<Q, A>| f.arrives_at - f.sent_at >= self.link(f.from, f.to).latency + RETRANSMIT;
         between.filter(is_late).map(|f| f.arrives_at).min()
     }
 
-    /// The links that a command has changed, by their ends.
+    /// The links that a command has changed, keyed by (sender, receiver).
     pub fn changed_links(&self) -> impl Iterator<Item = (&(NodeId, NodeId), &Link)> {
         self.wire.links.iter()
     }
@@ -205,13 +205,13 @@ impl<Q, A> Network<Q, A> {
         self.connections.get(&connection).map(|c| (c.client, c.server))
     }
 
-    /// What a client has asked on one of its connections, and has no answer for yet.
+    /// The in-flight and queued requests on one of a client's connections.
     pub fn unanswered(&self, client: NodeId, server: NodeId, number: u64) -> impl Iterator<Item = &Rc<Q>> {
         let connection = self.by_peer.get(&(client, server, number)).and_then(|id| self.connections.get(id));
         connection.into_iter().flat_map(|c| c.in_flight.iter().chain(&c.queued)).map(|call| &call.request)
     }
 
-    /// The process that handles an event; `None` if its kernel does, even while the process is paused.
+    /// The process that handles an event, or `None` if the kernel handles it, which it does even while the process is paused.
     pub fn owner(&self, event: NetworkEvent) -> Option<NodeId> {
         match event {
             NetworkEvent::Arrive(_) | NetworkEvent::Serve(_) => None,
@@ -219,12 +219,12 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Takes the events to be scheduled.
+    /// Removes and returns the events that the caller must schedule.
     pub fn drain_schedule(&mut self) -> std::vec::Drain<'_, (Micros, NetworkEvent)> {
         self.wire.schedule.drain(..)
     }
 
-    /// What the owner sends from now on comes from this.
+    /// Sets the origin of the messages sent from now on.
     pub fn set_origin(&mut self, origin: Origin) {
         self.wire.origin = origin;
     }
@@ -248,7 +248,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Releases flights that nothing holds any more, when TCP would next have retransmitted them.
+    /// Releases held flights if the link is no longer blocked. They arrive after TCP's next retransmission.
     fn release(&mut self, now: Micros, from: NodeId, to: NodeId) {
         if self.wire.holds(from, to) {
             return;
@@ -291,17 +291,17 @@ impl<Q, A> Network<Q, A> {
         self.wire.local.insert(node);
     }
 
-    /// Sets how long a message takes within the data centre, with a quarter more by chance.
+    /// Sets the latency within the data centre. Jitter adds up to a quarter of it.
     pub fn set_local_latency(&mut self, latency: Micros) {
         self.wire.local_link = Link { latency, jitter: latency / 4, ..Link::LOCAL };
     }
 
-    /// Sets how much longer a message may take by chance until its receiver handles it.
+    /// Sets the maximum random delay before a receiver handles a message.
     pub fn set_busy(&mut self, busy: Micros) {
         self.wire.busy = busy;
     }
 
-    /// Says whether a node is a program outside of the simulation. Must be called before it connects.
+    /// Marks whether a node is a program outside of the simulation. Must be called before the node connects.
     pub fn set_outside(&mut self, node: NodeId, is_outside: bool) {
         if is_outside {
             self.wire.outside.insert(node)
@@ -310,7 +310,7 @@ impl<Q, A> Network<Q, A> {
         };
     }
 
-    /// A process starts to listen. If its machine had no power, it has now, and resets the connections it knows nothing of.
+    /// Marks a process as listening. If its machine had lost power, power is restored and its stale connections are reset.
     pub fn set_up(&mut self, now: Micros, node: NodeId) {
         self.up.insert(node);
         if !self.wire.dark.remove(&node) {
@@ -328,13 +328,13 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// A process stands still from now on.
+    /// Pauses a process. Its kernel still accepts connections.
     pub fn pause(&mut self, node: NodeId) {
         self.paused.insert(node);
     }
 
-    /// A process goes on. What came over connections that were opened meanwhile was never sent: clients that still wait learn that, and send it
-    /// now if they still want to.
+    /// Resumes a paused process. Requests on connections opened during the pause count as never sent: clients that still wait get
+    /// `Unreachable`, and may retry.
     pub fn resume(&mut self, node: NodeId) {
         self.paused.remove(&node);
         let waiting: Vec<u64> = self.connections.iter().filter(|(_, c)| c.server == node && !c.greeted).map(|(id, _)| *id).collect();
@@ -357,12 +357,12 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Whether a node still works on a request.
+    /// Whether the server is still processing the request of `ticket`.
     pub fn serves(&self, ticket: Ticket) -> bool {
         self.connections.get(&ticket.connection).is_some_and(|c| c.serves(ticket))
     }
 
-    /// A process is gone and its connections close. Whatever it has sent still arrives, unless a cut link holds it.
+    /// Marks a process as stopped and closes its connections. Messages that it has already sent still arrive, unless a cut link holds them.
     pub fn set_down(&mut self, now: Micros, rng: &mut Rng, node: NodeId) {
         for (id, end) in self.leave(node) {
             if let Some(c) = self.connections.get_mut(&id) {
@@ -372,7 +372,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// A machine loses power and its process is gone. Nobody is told, and nothing reaches the machine until [`Network::set_up`].
+    /// Cuts a machine's power, which kills its process. Peers are not notified, and nothing reaches the machine until [`Network::set_up`].
     pub fn lose_power(&mut self, node: NodeId) {
         self.wire.dark.insert(node);
         for flight in self.wire.flights.iter_mut().filter(|f| f.to == node) {
@@ -386,7 +386,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Drops what a process keeps of its connections, and returns those whose other end doesn't know that yet.
+    /// Drops a process's connection state, and returns the connections whose other end has not been notified yet.
     fn leave(&mut self, node: NodeId) -> Vec<(u64, End)> {
         self.up.remove(&node);
         self.paused.remove(&node);
@@ -416,12 +416,13 @@ impl<Q, A> Network<Q, A> {
 
     // ---- client side
 
-    /// Whether a node refuses connections, because no process listens there. A machine without power can't even do that.
+    /// Whether a node refuses connections because no process is listening. A machine without power doesn't refuse them; it doesn't respond
+    /// at all.
     pub fn refuses(&self, node: NodeId) -> bool {
         !self.up.contains(&node) && !self.wire.dark.contains(&node)
     }
 
-    /// Takes in a connection from outside of the simulation, which the kernel has accepted already. Returns false if no process listens.
+    /// Adds a connection from outside the simulation, which the real kernel has already accepted. Returns false if the node refuses it.
     pub fn accept(&mut self, from: NodeId, to: NodeId, number: u64) -> bool {
         if self.refuses(to) {
             return false;
@@ -430,7 +431,7 @@ impl<Q, A> Network<Q, A> {
         let peer = (from, to, number);
         self.wire.next_id += 1;
         let id = self.wire.next_id;
-        // Only simulated clients ask for `ApiVersions` behind the scenes, and send nothing before they know them.
+        // Only simulated clients wait for an implicit `ApiVersions` exchange before they send requests.
         let (state, greeted) = (State::Open, true);
         let connection = Connection::new(id, peer, self.wire.usual_link(from, to));
         self.connections.insert(id, Connection { state, greeted, server_open: has_power, stale: !has_power, ..connection });
@@ -438,7 +439,8 @@ impl<Q, A> Network<Q, A> {
         true
     }
 
-    /// Sends a request to `to`, opening the connection of this number if there is none.
+    /// Sends a request to `to` on connection `number`, opening the connection if necessary. A `timeout` of `None` makes it a one-way
+    /// request.
     #[allow(clippy::too_many_arguments)]
     pub fn call(
         &mut self,
@@ -503,7 +505,7 @@ impl<Q, A> Network<Q, A> {
 
     // ---- server side
 
-    /// Answers a request, unless its connection is gone.
+    /// Sends the response to a request, unless its connection is gone.
     pub fn answer(&mut self, now: Micros, rng: &mut Rng, ticket: Ticket, response: A) {
         let Some(c) = self.connections.get_mut(&ticket.connection).filter(|c| c.serves(ticket)) else { return };
         let Some(Arrived { call, request, .. }) = c.serving.take() else { return };
@@ -525,7 +527,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Ends a request without an answer, and with `close` its connection too.
+    /// Ends a request without a response. With `close`, also closes its connection.
     pub fn hang_up(&mut self, now: Micros, rng: &mut Rng, ticket: Ticket, close: bool) {
         let Some(c) = self.connections.get_mut(&ticket.connection).filter(|c| c.serves(ticket)) else { return };
         if close {
@@ -536,7 +538,7 @@ impl<Q, A> Network<Q, A> {
         self.tidy(ticket.connection);
     }
 
-    /// Closes the server's end. What it has not answered is lost.
+    /// Closes the server's end. Requests that have no response yet are dropped.
     fn close_server(&mut self, now: Micros, rng: &mut Rng, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
         c.server_open = false;
@@ -548,12 +550,13 @@ impl<Q, A> Network<Q, A> {
 
     // ---- time
 
-    /// From now on a client looks for overdue calls only when it wakes: when something happens to it, or else after its timeout.
+    /// Makes a client check for request timeouts only when it wakes up: on its next event, or else after sleeping for the request's
+    /// timeout.
     pub fn let_sleep(&mut self, now: Micros, client: NodeId) {
         self.sleepers.insert(client, now);
     }
 
-    /// A client has been woken, and looks for overdue calls (`NetworkClient.poll`).
+    /// Times out the overdue calls of a client that has woken up (`NetworkClient.poll`).
     pub fn woke(&mut self, now: Micros, rng: &mut Rng, client: NodeId) {
         let Some(asleep) = self.sleepers.get_mut(&client) else { return };
         *asleep = now + rng.mostly_short(self.wire.busy);
@@ -609,7 +612,7 @@ impl<Q, A> Network<Q, A> {
         self.close_client(now, rng, id);
     }
 
-    /// What a connection's timer does comes from the call that has waited longest.
+    /// Attributes the effects of a connection's timer to the origin of its oldest call.
     fn blame_oldest_call(&mut self, id: u64) {
         if let Some(call) = self.connections.get(&id).and_then(|c| c.in_flight.front().or(c.queued.front())) {
             self.wire.origin = call.origin;
@@ -656,7 +659,7 @@ impl<Q, A> Network<Q, A> {
             }
             // A connection of a node to itself closes at both ends at once.
             Body::Close if flight.from == c.client && c.client != c.server => {
-                // The server still handles what it has received, but its answers go nowhere.
+                // The server still handles the requests it has received, but its responses are discarded.
                 c.client_open = false;
                 if c.server_open {
                     self.deliveries.push_back((flight.origin, Delivery::Closed { to: c.server, connection: id }));
@@ -687,14 +690,15 @@ impl<Q, A> Network<Q, A> {
         self.forget(id);
     }
 
-    /// Makes a client wait before it connects again. A program outside of the simulation does that by itself, and numbers its connections anew.
+    /// Makes a client wait before it reconnects. Programs outside the simulation are exempt: they back off themselves, and use a new
+    /// connection number.
     fn back_off(&mut self, peer: Peer, failures: u32, until: Micros) {
         if !self.wire.outside.contains(&peer.0) {
             self.failures.insert(peer, (failures, until));
         }
     }
 
-    /// Ends all calls on the client's side.
+    /// Fails all of the client's calls on a connection.
     fn break_client(&mut self, id: u64, why: Failure) {
         let Some(c) = self.connections.get_mut(&id) else { return };
         let (client, server, number) = c.peer();
@@ -709,7 +713,7 @@ impl<Q, A> Network<Q, A> {
         }
     }
 
-    /// Closes the client's end. Its kernel keeps retransmitting what a cut link holds.
+    /// Closes the client's end. Its kernel keeps retransmitting messages that a cut link holds.
     fn close_client(&mut self, now: Micros, rng: &mut Rng, id: u64) {
         let Some(c) = self.connections.get_mut(&id) else { return };
         let peer = c.peer();

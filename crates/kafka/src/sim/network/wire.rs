@@ -1,4 +1,4 @@
-//! The links between nodes, and what is in flight on them.
+//! The links between nodes, and the messages in flight on them.
 
 use super::connection::{Call, Connection};
 use super::{Body, Delivery, Flight, NetworkEvent};
@@ -7,10 +7,10 @@ use crate::sim::{MILLISECOND, Micros, NodeId, Origin, SECOND, SortedMap};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 
-/// The timeout of a call that waits for ever.
+/// The timeout value for a call that never times out.
 pub const FOREVER: Micros = Micros::MAX;
 
-// How long TCP waits before it retransmits, at first and at most, and at first when it opens a connection.
+// TCP's retransmission timeouts: the initial one, the maximum, and the initial one while opening a connection.
 pub(super) const RETRANSMIT: Micros = 200 * MILLISECOND;
 pub(super) const RETRANSMIT_MAX: Micros = 120 * SECOND;
 pub(super) const OPEN_RETRANSMIT: Micros = SECOND;
@@ -18,13 +18,13 @@ pub(super) const OPEN_RETRANSMIT: Micros = SECOND;
 /// One direction of the link between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Link {
-    /// How long a message takes.
+    /// The one-way latency.
     pub latency: Micros,
-    /// The most that chance adds to that.
+    /// The maximum random delay added to the latency.
     pub jitter: Micros,
-    /// Loses `loss.0` of `loss.1` packets. TCP sends them again, so loss only delays messages.
+    /// The packet loss rate as (numerator, denominator). TCP retransmits lost packets, so loss only delays messages.
     pub loss: (u32, u32),
-    /// Nothing passes. Neither end is told.
+    /// Whether the link blocks all messages. Neither end is notified.
     pub cut: bool,
 }
 
@@ -37,7 +37,7 @@ impl Default for Link {
 impl Link {
     /// The link between two nodes of one data centre.
     pub(super) const LOCAL: Link = Link { latency: 2 * MILLISECOND, jitter: MILLISECOND / 2, loss: (0, 1), cut: false };
-    /// The link to a program outside of the simulation, whose messages have travelled already.
+    /// The link to a program outside of the simulation. It has no latency, because its messages have already crossed a real network.
     const OUTSIDE: Link = Link { latency: 0, jitter: 0, loss: (0, 1), cut: false };
 }
 
@@ -46,20 +46,20 @@ impl Link {
 pub(super) struct Wire<Q, A> {
     /// The nodes that share a data centre.
     pub(super) local: BTreeSet<NodeId>,
-    /// The link between any two of them.
+    /// The link between any two nodes in `local`.
     pub(super) local_link: Link,
-    /// How much longer a message may take until its receiver, which is busy, handles it. Programs outside are as busy as they are.
+    /// The maximum random delay before a busy receiver handles a message. Not applied to programs outside the simulation.
     pub(super) busy: Micros,
     /// Programs outside of the simulation.
     pub(super) outside: BTreeSet<NodeId>,
     pub(super) links: SortedMap<(NodeId, NodeId), Link>,
     /// Machines without power.
     pub(super) dark: BTreeSet<NodeId>,
-    /// Ordered by id. The next to arrive is almost always near the front.
+    /// The messages in flight, ordered by id. The next to arrive is almost always near the front.
     pub(super) flights: VecDeque<Flight<Q, A>>,
     pub(super) next_id: u64,
     pub(super) schedule: Vec<(Micros, NetworkEvent)>,
-    /// What is sent and delivered now comes from this.
+    /// The origin given to the messages and deliveries created now.
     pub(super) origin: Origin,
 }
 
@@ -78,7 +78,7 @@ impl<Q, A> Wire<Q, A> {
         self.flights.binary_search_by_key(&flight, |f| f.id).ok()
     }
 
-    /// Whether what one node sends now doesn't reach the other.
+    /// Whether messages from `from` to `to` are currently blocked.
     pub(super) fn holds(&self, from: NodeId, to: NodeId) -> bool {
         self.dark.contains(&to) || self.links.get(&(from, to)).is_some_and(|link| link.cut)
     }
@@ -120,7 +120,7 @@ impl<Q, A> Wire<Q, A> {
         });
     }
 
-    /// Sends a request. One without an answer gets its reply at once.
+    /// Sends a request. A one-way request gets its reply immediately.
     pub(super) fn transmit(
         &mut self,
         now: Micros,

@@ -1,4 +1,4 @@
-//! The records of a run under names that they have in another run as well: which came first, and which were sent again.
+//! Identifies records across two runs, to find records that were reordered or resent.
 
 use super::{Contrast, Difference, Side};
 use crate::kafka::fact::Fact;
@@ -10,21 +10,22 @@ use crate::world::{World, canon};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// Of so many lost records it is looked up what became of them in the other run.
+/// How many lost records are looked up in the other run.
 const MOST_LOST: usize = 10;
 
-/// Why one run has a record that the other lost after its ack: there was no ack yet when the leader changed, so its producer sent it to the next.
+/// Why one run has a record that the other lost after its ack: here the record was still unacknowledged when the leader changed, so the
+/// producer resent it to the new leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SentAgain {
     pub partition: TopicPartition,
-    /// Where the other run had it.
+    /// The record's offset in the other run.
     pub offset: i64,
     pub producer: NodeId,
-    /// Who became the leader there without it.
+    /// The broker that became leader without the record in the other run.
     pub successor: NodeId,
 }
 
-/// A leader has appended a record.
+/// A record that a leader has appended.
 #[derive(Clone, Debug)]
 struct Append {
     name: Rc<str>,
@@ -36,15 +37,15 @@ struct Append {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Records {
-    /// Producers number their records. But where several commands let one send at the same time, the numbers depend on how fast its acks come.
-    /// So a record is called by its key, and by how many with that key its producer had sent before.
+    /// A name for each record that is the same in both runs: its producer, its key, and a count of that producer's records with that key.
+    /// Record numbers are not stable, because with concurrent send commands they depend on how fast acks arrive.
     names: BTreeMap<String, Rc<str>>,
     sent_at: BTreeMap<RecordId, Micros>,
     counts: BTreeMap<(NodeId, Option<Rc<str>>), u64>,
     appends: BTreeMap<(TopicPartition, NodeId), Vec<Append>>,
-    /// Who became the leader, and where its epoch began.
+    /// For each partition, the start of each leader epoch and the `BecameLeader` fact.
     leaders: BTreeMap<TopicPartition, Vec<(OffsetAndEpoch, Rc<Entry>)>>,
-    /// The first that were lost after their acks.
+    /// The first records that were lost after being acknowledged.
     lost: Vec<(TopicPartition, OffsetAndEpoch)>,
 }
 
@@ -78,7 +79,7 @@ impl Records {
         self.lost = world.ledger.lost().take(MOST_LOST).map(|(partition, position)| (partition.clone(), position)).collect();
     }
 
-    /// The name of a record that a fact calls `p1#7`.
+    /// The cross-run name of a record whose canonical name is `record`, such as `p1#7`.
     pub(super) fn name(&self, record: &str) -> Rc<str> {
         self.names.get(record).cloned().unwrap_or_else(|| record.into())
     }
@@ -93,7 +94,7 @@ impl Records {
     }
 }
 
-/// The first record that one run lost after its ack, while the next leader stored it in the other.
+/// Finds the first record that one run lost after its ack, while the next leader stored it in the other run.
 pub(super) fn sent_again(runs: [&Records; 2]) -> Option<Difference> {
     [Side::A, Side::B].into_iter().find_map(|side| {
         let (here, there) = (runs[side as usize], runs[side.other() as usize]);
@@ -102,7 +103,7 @@ pub(super) fn sent_again(runs: [&Records; 2]) -> Option<Difference> {
             let (began, successor) = there.successor(partition, position.epoch)?;
             let again = here.of(partition).filter(|append| append.name == lost.name).last()?;
             let (_, next) = here.successor(partition, position.epoch)?;
-            // It was under way when the leader changed.
+            // The record was still in flight when the leader changed.
             let was_open =
                 again.position.epoch > position.epoch && here.sent_at.get(&again.record).is_some_and(|sent_at| *sent_at < next.at);
             let is_kept = was_open && began.offset <= position.offset && !here.lost.contains(&(partition.clone(), again.position));
@@ -113,14 +114,14 @@ pub(super) fn sent_again(runs: [&Records; 2]) -> Option<Difference> {
     })
 }
 
-/// Where a producer's records first come in another order.
+/// Finds the first place where a producer's records are in a different order in the two runs.
 pub(super) fn order(runs: [&Records; 2]) -> Option<Difference> {
     let all = runs[0].appends.iter().filter_map(|(of, a)| {
         let b = runs[1].appends.get(of)?;
         let same = a.iter().zip(b).take_while(|(a, b)| a.name == b.name).count();
         let rest = [&a[same..], &b[same..]];
         let [in_a, in_b] = rest.map(|rest| rest.iter().map(|append| &append.name).collect::<BTreeSet<_>>());
-        // What was sent again counts once.
+        // A resent record counts only once.
         let both = rest.map(|rest| {
             let mut seen = BTreeSet::new();
             rest.iter().filter(|append| in_a.contains(&append.name) && in_b.contains(&append.name) && seen.insert(&append.name)).collect()

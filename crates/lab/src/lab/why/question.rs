@@ -1,4 +1,4 @@
-//! What can be asked "Why?" about, and when the answer may have changed.
+//! The targets of "Why?", and the facts that can change their explanation.
 
 use super::{changes_record, joins, settles, state_of};
 use crate::kafka::fact::{Fact, Subject};
@@ -9,22 +9,22 @@ use crate::world::fate::OffsetAndEpoch;
 use crate::world::trace::Entry;
 use std::rc::Rc;
 
-/// What the user asks about.
+/// The thing that the user asks "Why?" about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Question {
     /// A fact, by its number in the run.
     Fact(u64),
-    /// What made a node send a message.
+    /// Why a node sent a message.
     Origin(Origin),
     /// What happened to a record in a log.
     Record(TopicPartition, OffsetAndEpoch),
-    /// What happened to a record that a producer sent, or why nothing has yet.
+    /// What happened to a record that a producer sent, or why it has not been appended yet.
     Send(RecordId),
     /// Why a partition's leader refused the latest write.
     Refusal(TopicPartition),
-    /// Why a program outside of the simulation gets no ack, or what happened to it last.
+    /// Why an external client gets no ack or, if it awaits none, its latest state change.
     Ack(NodeId),
-    /// Why a node is in its state.
+    /// Why a node is in its current state.
     Node(NodeId),
     /// Why a partition has its leader and ISR.
     Partition(TopicPartition),
@@ -34,7 +34,7 @@ pub enum Question {
 }
 
 impl Question {
-    /// Whether a fact can change the answer, so that whoever shows it knows when to ask again.
+    /// Whether a fact can change the explanation, so that the caller knows when to recompute it.
     pub fn may_change_by(&self, entry: &Entry) -> bool {
         let fact = &entry.fact;
         match self {
@@ -65,7 +65,7 @@ impl Question {
         }
     }
 
-    /// Once a leader has appended a sent record, its position says more than the send.
+    /// Converts a `Send` target to a `Record` target once a leader has appended the record, because the log position explains more.
     pub fn settled(self, world: &World) -> Question {
         let Question::Send(record) = self else { return self };
         let sent = world.ledger.sends(NodeId(record.producer)).find(|sent| sent.record == record);

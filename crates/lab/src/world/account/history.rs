@@ -1,10 +1,10 @@
-//! When the records of a partition were stored, and which of them a later leader lacks.
+//! Tracks when the records of a partition were stored, and which of them a later leader lacks.
 
 use crate::sim::Micros;
 use crate::world::fate::OffsetAndEpoch;
 use std::collections::VecDeque;
 
-/// So many batches of each partition are remembered.
+/// How many stored batches, and how many lost batches, are kept per partition.
 const MOST: usize = 10_000;
 
 /// A fact of the run, by its number, and when it happened.
@@ -20,29 +20,29 @@ struct Batch {
     first: i64,
     last: i64,
     stored: FactAt,
-    /// When it turned out that no leader has it any more.
+    /// When the batch was found to be lost.
     gone: FactAt,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    /// What the leader's log has, in its order.
+    /// The batches in the leader's log, in offset order.
     log: VecDeque<Batch>,
     gone: VecDeque<Batch>,
 }
 
 impl History {
-    /// A leader has appended a batch.
+    /// Records a batch that the leader appended.
     pub(super) fn append(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
         push(&mut self.log, Batch { epoch, first, last, stored, gone: stored });
     }
 
-    /// A leader has appended a batch that its successor will never see.
+    /// Records a batch that a deposed leader appended, and that the current leader will never have.
     pub(super) fn append_in_vain(&mut self, epoch: i32, (first, last): (i64, i64), stored: FactAt) {
         push(&mut self.gone, Batch { epoch, first, last, stored, gone: stored });
     }
 
-    /// A new leader's log ends here.
+    /// Marks the batches that reach `end`, a new leader's log end offset, as lost.
     pub(super) fn end_at(&mut self, end: i64, gone: FactAt) {
         while let Some(batch) = self.log.back().copied().filter(|batch| batch.last >= end) {
             self.log.pop_back();

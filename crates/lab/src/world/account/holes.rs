@@ -1,6 +1,7 @@
-//! Finds holes in the order of a key: a producer gives a record up, and gets the ack for a later one (KAFKA-15591).
+//! Finds holes in the order of a key: a producer fails one record and gets the ack for a later one (KAFKA-15591).
 //!
-//! A record that is sent after the error makes no hole: the application knew, and chose to go on. Records without a key count as one key.
+//! A record sent after the error does not create a hole, because the application knew of the error and chose to continue. Records without a
+//! key count as one key.
 
 use super::history::FactAt;
 use super::report::Case;
@@ -13,7 +14,7 @@ use crate::world::trace::Entry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// So many records that were given up are followed; of further ones nothing is said.
+/// The maximum number of failed records that are tracked. Further ones are ignored.
 const MOST: usize = 1_000;
 
 /// A record without an ack.
@@ -21,10 +22,10 @@ const MOST: usize = 1_000;
 struct Unacknowledged {
     partition: TopicPartition,
     key: Option<Rc<str>>,
-    /// Where a leader last appended it.
+    /// Where a leader last appended the record.
     appended: Option<OffsetAndEpoch>,
     given_up: Option<FactAt>,
-    /// The offset of the first later record with its key that was acknowledged.
+    /// The offset of the first later record with the same key that was acknowledged.
     successor: Option<i64>,
 }
 
@@ -35,7 +36,7 @@ pub(super) struct Holes {
 }
 
 impl Holes {
-    /// Takes in the next fact of the run, with its number.
+    /// Processes the next fact of the run. `number` is its number in the run.
     pub(super) fn hear(&mut self, number: u64, entry: &Entry) {
         match &entry.fact {
             Fact::RecordSent { record, partition, key, .. } => {
@@ -70,12 +71,12 @@ impl Holes {
         }
     }
 
-    /// For each hole, the record behind it.
+    /// For each hole, the record that follows it.
     pub(super) fn cases(&self, world: &World) -> impl Iterator<Item = Case> {
         self.records.iter().filter_map(|(record, of)| {
             let (FactAt { at, fact }, offset) = of.given_up.zip(of.successor)?;
             let is_stored = of.appended.is_some_and(|position| !world.ledger.fate(&of.partition, position).lost);
-            // A transaction with a failed record can only be aborted, and the later ones go with it.
+            // A transaction with a failed record can only be aborted, which also discards the later records.
             let aborts =
                 world.producer(NodeId(record.producer)).is_some_and(|producer| producer.client.config().transactional_id.is_some());
             (!is_stored && !aborts).then(|| Case {

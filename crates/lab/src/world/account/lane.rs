@@ -1,19 +1,20 @@
-//! The rhythm of a run: when acks came or records were read, and when that stood still.
+//! A timeline of client activity: when acks arrived or records were read, and when that activity stalled.
 
 use super::report::Wait;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 
-/// Whatever comes closer to the one before counts as one with it.
+/// An event this soon after the previous one is merged with it.
 const APART: Micros = 50 * MILLISECOND;
-/// Beyond so many, every second one is dropped.
+/// The maximum number of events and of stalls. Beyond it, every second event is dropped, and new stalls are ignored.
 const MOST: usize = 4_000;
-/// Shorter waits are everyday life.
+/// Shorter waits are normal and do not count as stalls.
 const STILL: Micros = SECOND;
 
+/// The times of the acks or reads of a run, downsampled, and the stalls between them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lane {
     pub beats: Vec<Micros>,
-    /// The longest waits. None overlaps another.
+    /// The longest waits. They do not overlap.
     pub stalls: Vec<Wait>,
     apart: Micros,
 }

@@ -1,4 +1,5 @@
-//! Measures how long no broker leads a partition. That begins when its leader dies, though the partition is not offline until the controller knows.
+//! Measures how long partitions have no leader. The time starts when the leader dies, although the partition is not offline until the
+//! controller notices.
 
 use crate::kafka::fact::Fact;
 use crate::kafka::metadata::registration::NO_LEADER;
@@ -15,9 +16,9 @@ enum Leader {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Leaders {
-    /// Each with its latest leader epoch.
+    /// The latest leader epoch and the leader of each partition.
     partitions: SortedMap<TopicPartition, (i32, Leader)>,
-    /// The longest time without a leader that has ended.
+    /// The longest completed interval without a leader.
     longest: Micros,
 }
 

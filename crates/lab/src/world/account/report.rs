@@ -1,11 +1,11 @@
-//! What an account says: how it went for each client and each partition.
+//! The report of an account: the statistics of each client and each partition.
 
 use super::lane::Lane;
 use crate::kafka::record::TopicPartition;
 use crate::sim::{Micros, NodeId, SortedMap};
 use std::rc::Rc;
 
-/// Somebody who writes or reads. The members of a group read as one, and each for itself.
+/// A producer, group or consumer in a report. A group member's reads count both for the group and for the member.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Client {
     Producer(NodeId),
@@ -13,10 +13,10 @@ pub enum Client {
     Consumer(NodeId),
 }
 
-/// A time in which a client waited.
+/// An interval during which a client waited.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wait {
-    /// `None` while a record has no partition, because its producer knows no metadata.
+    /// `None` while a record has no partition, because its producer has no metadata yet.
     pub partition: Option<TopicPartition>,
     pub from: Micros,
     pub to: Micros,
@@ -28,7 +28,7 @@ impl Wait {
     }
 }
 
-/// Records that a group read again, although nobody had asked for that: they were not committed in between.
+/// Records that a group read a second time because their offsets were not committed after the first read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Again {
     pub partition: TopicPartition,
@@ -38,23 +38,24 @@ pub struct Again {
     pub before_at: Micros,
     pub by: NodeId,
     pub at: Micros,
-    /// Whether the partition was its own then. A member that was paused reads on until it hears of its loss.
+    /// Whether the second reader owned the partition at the time. A member that was paused keeps reading until it learns that it lost the
+    /// partition.
     pub is_owner: bool,
-    /// The fact that says so, by its number in the run.
+    /// The number of the fact that reports the second read.
     pub fact: u64,
 }
 
-/// The worst case of something that went wrong: what it was about, and when.
+/// The worst instance of one kind of problem: the affected record or partition, and the time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Case {
     pub partition: TopicPartition,
-    /// The first record concerned, or -1 if it is about the partition as a whole.
+    /// The offset of the first affected record, or -1 if the whole partition is affected.
     pub offset: i64,
-    /// Who read it, or should have.
+    /// The client that read the record, or should have read it.
     pub reader: Option<Client>,
     pub from: Micros,
     pub to: Micros,
-    /// The fact that says so, by its number in the run.
+    /// The number of the fact that shows the problem.
     pub fact: Option<u64>,
 }
 
@@ -63,19 +64,19 @@ impl Case {
         self.to - self.from
     }
 
-    /// When it was at its worst: something that lasts, just before it ends.
+    /// The instant at which the problem was worst. For an interval, this is just before its end.
     pub fn at(&self) -> Micros {
         if self.from < self.to { self.to - 1 } else { self.to }
     }
 
-    /// Keeps the one that came first.
+    /// Keeps whichever of `known` and `new` ended first.
     pub(super) fn keep_first(known: &mut Option<Case>, new: Case) {
         if known.as_ref().is_none_or(|known| new.to < known.to) {
             *known = Some(new);
         }
     }
 
-    /// Keeps the one that lasts longest.
+    /// Keeps whichever of `known` and `new` lasted longer.
     pub(super) fn keep_longest(known: &mut Option<Case>, new: Case) {
         if new.lasts() > known.as_ref().map_or(0, Case::lasts) {
             *known = Some(new);
@@ -83,28 +84,28 @@ impl Case {
     }
 }
 
-/// The worst of each kind, over all partitions.
+/// The worst instance of each kind of problem, over all partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Worst {
-    /// The first acknowledged record that is gone, and when it went.
+    /// The first acknowledged record that was lost, and when.
     pub lost: Option<Case>,
-    /// The first record that was read and is gone, and when it went.
+    /// The first record that was lost after being read, and when.
     pub lost_after_read: Option<Case>,
-    /// The record behind the first hole, and when the missing one was given up.
+    /// The record after the first hole, and when the producer failed the missing record.
     pub hole: Option<Case>,
-    /// The first record that was stored once more.
+    /// The first record that was stored a second time.
     pub stored_twice: Option<Case>,
-    /// The first record that came behind a later one.
+    /// The first record that was stored or read after a later one.
     pub out_of_order: Option<Case>,
     /// The longest time from storing a record until a group, or a consumer without one, had read it.
     pub unread: Option<Case>,
     /// The longest time that a partition was offline.
     pub offline: Option<Case>,
-    /// The most that was read twice at once.
+    /// The largest range of records that was read twice.
     pub read_twice: Option<Again>,
 }
 
-/// An error that a client got.
+/// How often a client received an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seen {
     pub error: &'static str,
@@ -112,37 +113,37 @@ pub struct Seen {
     pub count: u64,
 }
 
-/// What a client, or all clients of a partition, went through.
+/// The statistics of one client, or of all clients of one partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// The longest that a record waited for its ack, or for its producer to give it up.
+    /// The longest time that a record waited for its ack or its failure.
     pub unanswered: Option<Wait>,
-    /// The longest time in which nothing was read although there was something to read.
+    /// The longest time in which nothing was read although records were available.
     pub unread: Option<Wait>,
     pub acknowledged: u64,
     /// Records that were sent with acks=0.
     pub unasked: u64,
     pub read: u64,
-    /// Attempts to write that were refused or got no answer, and were made again: records by error.
+    /// The number of records retried after a rejection or a missing response, by error.
     pub retried: SortedMap<&'static str, u64>,
-    /// Errors that the application got.
+    /// The errors reported to the application, with their counts.
     pub errors: SortedMap<&'static str, u64>,
-    /// Records that the producer gave up.
+    /// Records that the producer reported as failed.
     pub given_up: u64,
-    /// Acknowledged records that are gone.
+    /// Acknowledged records that were lost.
     pub lost: u64,
-    /// Records that a consumer has read, and that are gone.
+    /// Records that were lost after a consumer had read them.
     pub lost_after_read: u64,
-    /// Records that were given up and never stored, while a later one with their key was acknowledged.
+    /// Records that failed and were never stored, although a later record with the same key was acknowledged.
     pub holes: u64,
-    /// Records that were stored once more, because a producer sent them again.
+    /// Records that were stored a second time because a producer retried.
     pub stored_twice: u64,
     pub read_twice: u64,
-    /// Records that are still without an answer.
+    /// Records that have been neither acknowledged nor failed yet.
     pub open: u64,
-    /// Of a producer, records that a log has behind later ones; of a reader, those it read after a later one with the same key.
+    /// For a producer, the records stored after later ones. For a reader, the records read after a later one with the same key.
     pub out_of_order: u64,
-    /// The latest of what was read twice.
+    /// The most recent range of records that was read twice.
     pub again: Option<Again>,
 }
 
@@ -152,14 +153,13 @@ impl Tally {
     }
 }
 
-/// Keeps the longest wait.
 pub(super) fn longest(known: &mut Option<Wait>, partition: Option<&TopicPartition>, from: Micros, to: Micros) {
     if from < to && known.as_ref().is_none_or(|wait| wait.lasts() < to - from) {
         *known = Some(Wait { partition: partition.cloned(), from, to });
     }
 }
 
-/// How a stretch of a run went.
+/// The client impact over an interval of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub since: Micros,
@@ -167,26 +167,27 @@ pub struct Report {
     /// Producers, groups, and consumers, in this order.
     pub clients: Vec<ClientReport>,
     pub partitions: Vec<(TopicPartition, Tally)>,
-    /// Partitions without a leader in the end.
+    /// The partitions without a leader at the end of the interval.
     pub offline: Vec<TopicPartition>,
     /// The longest time in which no broker led a partition, from the death or resignation of one leader until the next took over.
     pub leaderless: Micros,
-    /// Brokers whose session ended because they were silent.
+    /// The brokers whose session timed out.
     pub expired: Vec<i32>,
-    /// Whether a host lost power or a link was cut: nobody is told of that.
+    /// Whether a host lost power or a link was cut. Peers are not notified of such a failure.
     pub is_untold: bool,
     pub worst: Worst,
-    /// By error, then by client.
+    /// Sorted by error, then by client.
     pub errors: Vec<Seen>,
     pub acks: Lane,
     pub reads: Lane,
 }
 
+/// The statistics of one producer, group or consumer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientReport {
     pub client: Client,
     pub name: Rc<str>,
-    /// Whether it reads for a group, which has a report of its own.
+    /// Whether the client is a member of a group, which has a report of its own.
     pub is_member: bool,
     pub tally: Tally,
 }
@@ -200,17 +201,17 @@ impl Report {
         self.partitions.iter().find(|(other, _)| other == partition).map(|(_, tally)| tally)
     }
 
-    /// Producers, groups, and consumers that read for themselves: what they went through adds up to everything.
+    /// The producers, groups and consumers without a group. Summing their statistics counts nothing twice.
     pub fn independent(&self) -> impl Iterator<Item = &ClientReport> {
         self.clients.iter().filter(|report| !report.is_member)
     }
 
-    /// How many acknowledged records are gone.
+    /// The number of acknowledged records that were lost.
     pub fn lost(&self) -> u64 {
         self.all(|tally| tally.lost)
     }
 
-    /// A count over all partitions.
+    /// The sum of `count` over all partitions.
     pub fn all(&self, count: impl Fn(&Tally) -> u64) -> u64 {
         self.partitions.iter().map(|(_, tally)| count(tally)).sum()
     }

@@ -1,4 +1,4 @@
-//! What must always hold in consumer groups.
+//! The invariants of consumer groups.
 
 use super::Invariant;
 use crate::kafka::fact::Fact;
@@ -7,7 +7,7 @@ use crate::world::Cluster;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// Whether two members of a group have the same partition, in the eyes of any coordinator. The fact tells which group may have changed.
+/// Checks that no coordinator has assigned a partition to two members of the group that the fact concerns.
 pub(super) fn check_fact(cluster: &Cluster, fact: &Fact) -> Result<(), (Invariant, TopicPartition, String)> {
     let (Fact::GroupStable { group, .. } | Fact::TargetAssigned { group, .. } | Fact::PartitionsAssigned { group, .. }) = fact else {
         return Ok(());
@@ -27,8 +27,8 @@ pub(super) fn check_fact(cluster: &Cluster, fact: &Fact) -> Result<(), (Invarian
     Ok(())
 }
 
-/// Whether members commit only what has been below a high watermark, given how far the highest one of a partition ever came. An
-/// administrator may commit anything, but only while the group has no members.
+/// Checks that members never commit an offset beyond a partition's highest high watermark, which `committed_to` returns. An administrator
+/// may commit any offset, but only while the group has no members.
 pub(super) fn check_commit(
     cluster: &Cluster,
     fact: &Fact,

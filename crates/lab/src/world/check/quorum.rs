@@ -13,7 +13,7 @@ use std::rc::Rc;
 pub(super) struct QuorumMemory {
     /// The leader of each epoch.
     leaders: SortedMap<i32, i32>,
-    /// The metadata log as far as it has ever been committed.
+    /// All metadata batches that have ever been committed.
     committed: Vec<MetadataBatch>,
 }
 

@@ -1,4 +1,4 @@
-//! Checks what share groups do: a record is with at most one member, as far as its leader is asked.
+//! Checks share groups: each leader lets at most one member hold a record at a time.
 
 use super::Invariant;
 use crate::kafka::fact::{Fact, ShareChange};
@@ -8,13 +8,13 @@ use crate::world::trace::Entry;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// A share group's partition as one leader hands it out.
+/// A leader, a partition and a share group.
 type Shared = (i32, TopicPartition, Rc<str>);
 
-/// What leaders have said of the records that members hold.
+/// The records that members hold, according to each leader's facts.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ShareMemory {
-    /// Each record with its member.
+    /// The member that holds each offset.
     held: SortedMap<Shared, BTreeMap<i64, Rc<str>>>,
 }
 
@@ -39,7 +39,7 @@ impl ShareMemory {
                     }
                 }
             }
-            // What a leader hands out is only in its memory.
+            // A leader keeps acquisitions only in memory, so they end when its role changes or it restarts.
             Fact::BecameLeader { partition, .. } | Fact::BecameFollower { partition, .. } => {
                 self.held.retain(|(of, p, _), _| *of != node || p != partition);
             }

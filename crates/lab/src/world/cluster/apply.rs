@@ -1,4 +1,4 @@
-//! What each command does at once, and what it then waits for.
+//! Applies commands to the cluster, and returns the condition on which each one completes.
 
 use super::node::Node;
 use super::{
@@ -30,10 +30,10 @@ use std::rc::Rc;
 // How long `start` waits for a broker to be unfenced, and for a controller.
 const START_LIMIT: Micros = 20 * SECOND;
 const CONTROLLER_START: Micros = 5 * SECOND;
-/// The time between an outcome and the next command, because nobody on a real cluster could react faster.
+/// The time between a command's result and the next command, because a user of a real cluster could not react faster.
 const MOMENT: Micros = 20 * MILLISECOND;
-/// How long a restarted broker loads before it registers with ZooKeeper. Five seconds after an election the controller moves leadership
-/// back to preferred replicas; a broker restarted in the meantime must not be registered by then.
+/// How long a restarted broker takes to load before it registers with ZooKeeper. Five seconds after an election the controller moves
+/// leadership back to preferred replicas, and a broker restarted in the meantime must not have registered by then.
 const LOADING: Micros = 3 * SECOND;
 /// The delay between the registrations of a new ZooKeeper cluster's brokers.
 const REGISTRATION_LAG: Micros = 20 * MILLISECOND;
@@ -47,71 +47,71 @@ pub enum Refusal {
     Unknown { found: String, nearest: Option<String> },
     /// Another running client has this name, or another broker this id.
     Taken { found: String },
-    /// What the command names is of another kind, or in another state, than it needs.
+    /// The node, partition or directory that the command names has the wrong kind or state.
     Unexpected { found: String, expected: Requirement },
     /// Kafka refuses this configuration.
     Config(ConfigError),
-    /// This is no stored world.
+    /// The argument of `world` cannot be loaded.
     World(Unreadable),
 }
 
-/// What a command needs of a node, a partition or a log directory.
+/// The condition that a command requires of a node, a partition or a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Requirement {
     Running,
     Stopped,
     Paused,
     Unpaused,
-    /// A running one.
+    /// A running producer.
     Producer,
     Consumer,
     Broker,
-    /// A number that a broker can have.
+    /// A valid broker id.
     BrokerId,
-    /// A broker or a controller.
+    /// A node with a disk: a broker or a controller.
     Disk,
-    /// The two ends of a link differ.
+    /// The two ends of a link must be different nodes.
     TwoNodes,
-    /// This node has a replica of the partition.
+    /// The named node must have a replica of the partition.
     Replica(Rc<str>),
-    /// This broker follows the partition's leader.
+    /// The named broker must be a follower of the partition.
     Follower(Rc<str>),
     /// One of these log directories.
     Directory(Vec<Rc<str>>),
-    /// A request of it is on its way to this node.
+    /// The client must have a request in flight to the named node.
     Request(Rc<str>),
-    /// It waits for a response of this node.
+    /// The client must be waiting for a response from the named node.
     Response(Rc<str>),
 }
 
-/// An accepted command, to take its answer by.
+/// Identifies an accepted command. Pass it to `World::take_answer` to get the command's output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CommandId(pub u64);
 
 impl Cluster {
-    /// Attributes what follows to this command.
+    /// Makes the command with this id the origin of subsequent facts and messages.
     pub(in crate::world) fn attribute_to(&mut self, id: u64) {
         (self.cause, self.origin) = (Cause::Command, Origin::Command(id));
         self.network.set_origin(self.origin);
     }
 
-    /// Wakes whoever gives the commands at an instant.
+    /// Schedules an event at `at`, so that pending and deferred commands are checked then.
     pub(in crate::world) fn set_alarm(&mut self, at: Micros) {
         self.queue.put(at, Event::Alarm { origin: self.origin });
     }
 
-    /// Delays a known answer by [`MOMENT`].
+    /// Delays a command's known output by [`REACTION_DELAY`].
     pub(in crate::world) fn answer_later(&mut self, answer: Vec<String>) -> Pending {
         let at = self.now + MOMENT;
         self.set_alarm(at);
         Pending::Answered { answer, at }
     }
 
-    /// Does what a command asks for, and says what it waits for.
+    /// Executes a command, and returns its completion condition if it has one.
     pub(in crate::world) fn apply(&mut self, command: &Command) -> Result<Option<Pending>, Refusal> {
         match command {
             Command::Cluster(cluster) => self.make_cluster(cluster).map(Some),
-            // It replaces the world.
+            // `World` handles this command by replacing itself.
             Command::World(_) => Ok(None),
             Command::Broker { broker, rack } => self.add_broker(*broker, rack.clone()),
             Command::Topic { topic, placement, configs } => {
@@ -352,7 +352,7 @@ impl Cluster {
             }
             Command::Wait { duration } => Ok(Some(Pending::Wait { until: self.now + *duration })),
             Command::Fault { fault, call: Some(call) } => self.disturb(*fault, call).map(|()| None),
-            // Whoever gives the commands sees to these.
+            // `World` handles these commands itself.
             Command::After { .. }
             | Command::On { .. }
             | Command::Off(_)
@@ -401,7 +401,7 @@ impl Cluster {
         if self.is_paused(node) { Err(self.unexpected(node, Requirement::Unpaused)) } else { Ok(()) }
     }
 
-    /// A share consumer has to run; to a consumer that has closed, nothing happens.
+    /// Requires an unpaused consumer. A share consumer must also be running, while a closed regular consumer ignores the command.
     fn require_attentive(&self, node: NodeId) -> Result<(), Refusal> {
         if self.share_consumer(node).is_some() {
             self.require_up(node)?;
@@ -409,7 +409,7 @@ impl Cluster {
         self.require_unpaused(node)
     }
 
-    /// A consumer, of a share group or not.
+    /// Looks up a regular consumer or a share consumer by name.
     fn reader(&self, name: &str) -> Result<NodeId, Refusal> {
         match self.client(name) {
             Some(node) if matches!(self.clients.get(&node), Some(ClientNode::Consumer(_) | ClientNode::Share(_))) => Ok(node),
@@ -418,7 +418,7 @@ impl Cluster {
         }
     }
 
-    /// A consumer that has positions of its own, which members of share groups don't.
+    /// Looks up a regular consumer by name. Share consumers are rejected, because they have no positions of their own.
     fn group_consumer(&self, name: &str) -> Result<NodeId, Refusal> {
         let node = self.reader(name)?;
         if self.consumer(node).is_some() { Ok(node) } else { Err(self.unexpected(node, Requirement::Consumer)) }
@@ -506,7 +506,7 @@ impl Cluster {
         self.down(node);
     }
 
-    /// A process exited by itself.
+    /// Handles a process that exited on its own.
     pub(super) fn process_ended(&mut self, node: NodeId) {
         self.add_fact(node, Fact::Stopped);
         self.down(node);
@@ -623,7 +623,8 @@ impl Cluster {
         Ok(Some(Pending::Active { brokers: vec![id], since: self.now, deadline: Some(self.now + START_LIMIT) }))
     }
 
-    /// Lets a topic begin as it was elsewhere. Followers that live outside an ISR stay there: with empty logs, they would join it at once.
+    /// Creates a topic in the state that it has in another cluster. Running followers outside the ISR stop fetching, because with empty
+    /// logs they would rejoin it at once.
     fn adopt_topic(&mut self, topic: &CreatableTopic, partitions: &[PartitionRegistration]) -> Pending {
         let Some(controller) = self.active_controller().map(|controller| controller.id) else {
             return self.answer_later(vec![ErrorCode::NotController.name().into()]);
@@ -695,7 +696,8 @@ impl Cluster {
         let node = self.client_node(name);
         let first_number = self.next_records.get(&node).copied().unwrap_or(0);
         let client = Producer::new(node, config, self.bootstrap(), first_number);
-        // A tick of the closed producer's stream may still be queued. It must not match a new stream, or that would run twice.
+        // An event of the closed producer's stream may still be queued. It must not match a new stream, which would then send at twice the
+        // rate.
         let rate_number = self.producer(node).map_or(0, |closed| closed.rate_number);
         let producer = ProducerNode { name: name.clone(), configs: configs.clone(), client, rate: None, rate_number, rate_count: 0 };
         self.open(node, ClientNode::Producer(producer));
@@ -709,7 +711,7 @@ impl Cluster {
         Pending::Answered { answer: vec![ConfigError::EXCEPTION.to_string()], at: self.now }
     }
 
-    /// Starts a client. One that had its name before is gone.
+    /// Starts a client, replacing any earlier client with the same name.
     fn open(&mut self, node: NodeId, client: ClientNode) {
         let configs = client.configs().map(|(scope, configs)| (scope, configs.clone()));
         self.clients.insert(node, client);
@@ -720,7 +722,7 @@ impl Cluster {
         }
     }
 
-    /// Has a producer make a call around transactions, and waits for its end.
+    /// Makes a transactional API call on a producer. The command completes when the call does.
     fn transact(&mut self, name: &Rc<str>, call: TransactionCall) -> Result<Option<Pending>, Refusal> {
         let node = self.running_producer(name)?;
         self.require_unpaused(node)?;
@@ -733,8 +735,8 @@ impl Cluster {
         Ok(Some(Pending::Transaction { node, call, deadline }))
     }
 
-    /// Sends a consumer's positions into a producer's transaction, as the consumer or as a member of another epoch. The application asks for
-    /// the positions first, and waits for those that aren't known yet.
+    /// Adds a consumer's positions to a producer's transaction, using `epoch` instead of the consumer's own epoch if it is set. Like an
+    /// application, it first waits until all positions are known.
     pub(in crate::world) fn send_offsets(
         &mut self,
         producer: &Rc<str>,
@@ -798,7 +800,7 @@ impl Cluster {
         Ok(None)
     }
 
-    /// The cluster's own copy of a topic's name, if it has one: comparing a shared string to itself is cheap.
+    /// The cluster's interned copy of a topic name, if it has one. Comparing a shared string with itself is cheap.
     pub(super) fn topic_name(&self, topic: &Rc<str>) -> Rc<str> {
         self.metadata().and_then(|image| image.topics.keys().find(|name| *name == topic)).unwrap_or(topic).clone()
     }
@@ -817,7 +819,8 @@ impl Cluster {
         Some(record)
     }
 
-    /// Sends the next record of a steady stream. While the producer's buffer is full records are skipped, so that a page left open stays small.
+    /// Sends the next record of a steady stream. Records are skipped while the producer has too many pending, which bounds the memory of a
+    /// page that is left open.
     pub(super) fn rate_due(&mut self, node: NodeId, number: u64) {
         let Some(p) = self.producer_mut(node).filter(|p| p.rate_number == number) else { return };
         let Some(stream) = p.rate.clone() else { return };

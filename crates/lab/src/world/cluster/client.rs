@@ -1,4 +1,4 @@
-//! The clients of a cluster: what each was asked to do, and its Kafka client.
+//! The client nodes of a cluster: the settings that each was opened with, and its Kafka client.
 
 use super::{Cluster, OutsideNode};
 use crate::kafka::clients::consumer::Consumer;
@@ -11,7 +11,7 @@ use crate::world::command::{Command, Configs, Rate, Send, Subscription};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// A client. Its name can be given to one of another kind later.
+/// A client of any kind. Its name can later be reused by a client of another kind.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub enum ClientNode {
     Producer(ProducerNode),
@@ -36,17 +36,18 @@ pub struct ProducerNode {
 pub struct Stream {
     pub rate: Rate,
     pub send: Send,
-    /// Used in turn.
+    /// The record keys that the stream cycles through.
     pub(super) keys: Rc<[Rc<str>]>,
 }
 
+/// A consumer and the settings that it was opened with.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct ConsumerNode {
     pub name: Rc<str>,
     pub configs: Configs,
     pub group: Option<Rc<str>>,
     pub subscription: Subscription,
-    /// How long its application works on each record.
+    /// The application's processing time per record.
     pub process: Option<Micros>,
     pub client: Consumer,
 }
@@ -62,7 +63,7 @@ pub struct ShareNode {
 }
 
 impl ClientNode {
-    /// Its configuration, as far as the cluster knows it.
+    /// The client's configuration, or `None` for an external client.
     pub fn configs(&self) -> Option<(Scope, &Configs)> {
         match self {
             ClientNode::Producer(producer) => Some((Scope::Producer, &producer.configs)),
@@ -72,7 +73,7 @@ impl ClientNode {
         }
     }
 
-    /// The command that opens it as it is; `None` for a program outside.
+    /// The command that would open this client with its current settings, or `None` for an external client.
     pub fn command(&self) -> Option<Command> {
         Some(match self {
             ClientNode::Producer(of) => Command::Producer { producer: of.name.clone(), configs: of.configs.clone() },
@@ -93,7 +94,7 @@ impl ClientNode {
         })
     }
 
-    /// The group that it is a member of, or commits for.
+    /// The group that the client is a member of, or commits offsets for.
     pub fn group(&self) -> Option<&Rc<str>> {
         match self {
             ClientNode::Producer(_) => None,
@@ -121,7 +122,7 @@ impl ClientNode {
 }
 
 impl ProducerNode {
-    /// Starts a steady stream, or ends it.
+    /// Starts a steady stream, or stops it if `rate` is `None`.
     pub(super) fn set_rate(&mut self, rate: Option<Stream>) {
         self.rate = rate;
         self.rate_number += 1;
@@ -142,7 +143,7 @@ impl Cluster {
         self.clients.iter().filter_map(|(node, client)| Some((node, client.as_share_consumer()?)))
     }
 
-    /// The programs outside of the simulation, also those that have ended.
+    /// The external clients, including those that have disconnected.
     pub fn outside(&self) -> impl Iterator<Item = (&NodeId, &OutsideNode)> {
         self.clients.iter().filter_map(|(node, client)| Some((node, client.as_outside()?)))
     }
@@ -184,7 +185,7 @@ impl Cluster {
         self.brokers.get(&self.coordinator(group)?)?.share.groups.get(group)
     }
 
-    /// Whether a client's group has the other type and refuses it: share groups and groups of consumers don't mix.
+    /// Whether the client's group has the wrong type for it. Share consumers and regular consumers cannot be in the same group.
     pub fn is_refused(&self, node: NodeId) -> bool {
         match self.clients.get(&node) {
             Some(ClientNode::Consumer(consumer)) => consumer.group.as_ref().is_some_and(|group| self.share_group(group).is_some()),

@@ -39,7 +39,7 @@ impl Cluster {
             }
         }
         self.add_fact(node, Fact::PowerLost);
-        // Recordings say what is kept, and made that with a killed process on a host that lives.
+        // `keep` comes from recordings of real clusters, which emulated the loss by killing the process while the host stayed up.
         if keep.is_none() {
             self.network.lose_power(node);
         }

@@ -1,30 +1,31 @@
-//! Faults of single requests: of the one that a node gets next, or of one that somebody has in hand.
+//! Injects faults into individual requests: the request that is delivered next, or a message in flight that the user selected.
 
-use crate::kafka::protocol::Api;
 use super::apply::{Refusal, Requirement};
 use super::{Cluster, Deferred};
 use crate::kafka::effect::Incoming;
 use crate::kafka::errors::ErrorCode;
 use crate::kafka::fact::Fact;
 use crate::kafka::fault::{Fault, Part};
+use crate::kafka::protocol::Api;
 use crate::sim::network::{Body, Delivery, Ticket};
 use crate::sim::{Micros, NodeId, Origin, SECOND};
 use crate::world::command::{Call, Command};
 
-/// What somebody can make happen to a message in flight.
+/// The commands that inject a fault into one message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InHand {
     pub lose: Command,
     pub delay: Command,
-    /// A request comes twice if its response is lost, because only its client can send it again.
+    /// Duplicates a request by dropping its response, because only the client can resend it. `None` for a response.
     pub duplicate: Option<Command>,
 }
 
-/// How much later a message comes that somebody has in hand.
+/// The delay that [`MessageFaultCommands::delay`] adds to a message.
 const DELAY: Micros = SECOND;
 
 impl Cluster {
-    /// The commands for a message in flight, by its number; `None` if a cut link holds it, or if no command can name its client.
+    /// The fault commands for the message in flight with this id. `None` if a cut link holds the message, or if no command can name its
+    /// client.
     pub fn in_hand(&self, flight: u64) -> Option<InHand> {
         let flight = self.network.flights().find(|f| f.id == flight && !f.held)?;
         let (part, client, server) = match flight.body {
@@ -48,7 +49,7 @@ impl Cluster {
         Some(InHand { lose: command(Fault::Lose(part), index), delay: command(Fault::Delay(part, DELAY), index), duplicate })
     }
 
-    /// Does this to a request that is handed out next, unless something else has happened to it already.
+    /// Injects a fault into the request with this ticket, if it is still the next delivery.
     pub(in crate::world) fn inject(&mut self, ticket: Ticket, fault: Fault) {
         let Some((_, Delivery::Request { to, from, ticket: next, request })) = self.network.deliveries.front() else { return };
         if *next != ticket {
@@ -67,7 +68,7 @@ impl Cluster {
         }
     }
 
-    /// Does this to a message that travels, or that a client waits for.
+    /// Injects a fault into a request in flight, or into a response that a client is waiting for.
     pub(super) fn disturb(&mut self, fault: Fault, call: &Call) -> Result<(), Refusal> {
         let (client, server) = (self.node(&call.client)?, self.node(&call.server)?);
         let index = call.nth as usize - 1;
@@ -89,7 +90,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// States a fault. What follows comes from it.
+    /// Emits a `FaultInjected` fact and makes it the origin of what follows.
     fn state_fault(&mut self, server: NodeId, client: NodeId, api: Api, fault: Fault) {
         let origin = Origin::Fact(self.fact_count);
         self.add_fact(server, Fact::FaultInjected { api, client, fault });
@@ -105,7 +106,7 @@ impl Cluster {
         }
     }
 
-    /// Forgets what is still to be handed to processes that have ended.
+    /// Drops the pending deliveries to processes that have exited.
     pub(in crate::world) fn forget_undeliverable(&mut self) {
         let mut deliveries = std::mem::take(&mut self.network.deliveries);
         deliveries.retain(|(_, delivery)| match delivery {
@@ -116,7 +117,7 @@ impl Cluster {
     }
 }
 
-/// How much later a message comes; `None` if it is lost.
+/// The delay that a fault adds to a message, or `None` if the message is lost.
 fn delay(fault: Fault) -> Option<Micros> {
     if let Fault::Delay(_, by) = fault { Some(by) } else { None }
 }

@@ -1,6 +1,6 @@
-//! The cluster and its clients: nodes, the network between them and a queue of events. Commands go in, facts come out.
+//! The cluster and its clients: nodes, the network between them and an event queue. It takes commands and emits facts.
 //!
-//! It keeps no history and no answers. Whoever wants to know more than its present state observes it: see [`World`](super::World).
+//! The cluster keeps no history and no command output. The observers in [`World`](super::World) track those.
 
 pub mod apply;
 mod client;
@@ -44,9 +44,9 @@ use std::rc::Rc;
 
 /// The admin client's node.
 pub const ADMIN: NodeId = NodeId(-3);
-/// The number of the first client; the others follow in the order they are declared.
+/// The node id of the first client. Further clients are numbered in the order in which they are declared.
 pub const FIRST_CLIENT: i32 = 10_001;
-/// The number of the first controller.
+/// The node id of the first controller.
 pub const FIRST_CONTROLLER: i32 = 3_001;
 
 #[derive(Clone, Copy, Debug, Hash, Serialize, Deserialize)]
@@ -63,28 +63,29 @@ pub(super) enum Event {
         number: u64,
         origin: Origin,
     },
-    /// A server that was started is there.
+    /// A server that was started has finished booting.
     Start {
         node: NodeId,
         origin: Origin,
     },
-    /// Means nothing to the cluster: whoever gives the commands wants to look again.
+    /// Has no effect on the cluster. It wakes the observers, so that they check pending and deferred commands.
     Alarm {
         origin: Origin,
     },
 }
 
-/// What reached a paused process, or what one has done that runs outside.
+/// An input that is queued while a process is paused, including the actions of a paused external client.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum Deferred {
     Delivery(Origin, Delivery<Request, Response>),
     Timer(Origin, Timer),
     Network(NetworkEvent),
     Outside(Origin, Outside),
-    /// A request that the process is to refuse.
+    /// A request that the process must reject with this error.
     Refusal(Origin, Incoming, ErrorCode),
 }
 
+/// The state of a node's operating system process.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Process {
     pub up: bool,
@@ -100,7 +101,7 @@ pub struct Cluster {
     pub now: Micros,
     /// How many events have been handled.
     pub step: u64,
-    /// How many of them were handled before the clock came to `now`.
+    /// How many events had been handled before the clock reached `now`.
     now_since: u64,
     /// Seeds all randomness.
     pub seed: u64,
@@ -111,9 +112,9 @@ pub struct Cluster {
     pub brokers: SortedMap<i32, Broker>,
     pub clients: SortedMap<NodeId, ClientNode>,
     pub network: Network<Request, Response>,
-    /// How many facts there have been.
+    /// How many facts have been emitted.
     pub fact_count: u64,
-    /// Those that nobody has been told of yet.
+    /// The facts that have not been passed to the observers yet.
     #[serde(skip)]
     untold: Vec<Entry>,
     pub(super) admin: Admin,
@@ -123,12 +124,12 @@ pub struct Cluster {
     processes: SortedMap<NodeId, Process>,
     paused: BTreeSet<NodeId>,
     names: SortedMap<Rc<str>, NodeId>,
-    /// The number of each producer's next record. It goes on if the producer is opened anew.
+    /// The number of each producer's next record. Numbering continues if the producer is reopened.
     next_records: SortedMap<NodeId, u32>,
     queue: Queue<Event>,
-    /// The open connections from outside, each with its client and its broker.
+    /// The open external connections, each with its client and its broker.
     connections: SortedMap<u64, (NodeId, NodeId)>,
-    /// What programs outside are told by this step or command.
+    /// The replies to external clients from the current step or command.
     #[serde(skip)]
     pub(super) replies: Vec<Reply>,
     network_rng: Rng,
@@ -136,7 +137,7 @@ pub struct Cluster {
     next_client: i32,
     next_process: u64,
     cause: Cause,
-    /// What the present act comes from.
+    /// The origin of the input that is being handled.
     origin: Origin,
     #[serde(skip)]
     buffer: Vec<Effect>,
@@ -237,25 +238,25 @@ impl Cluster {
         }
     }
 
-    /// Every broker and controller, and every client that runs.
+    /// Every broker and controller, ZooKeeper if there is one, and every running client.
     pub fn nodes(&self) -> Vec<NodeName> {
         let servers = self.brokers.keys().chain(self.controllers.keys()).map(|id| NodeName::Node(*id));
         let clients = self.names.iter().filter(|(_, node)| self.is_up(**node)).map(|(name, _)| NodeName::Client(name.clone()));
         servers.chain(self.zookeeper.is_some().then_some(NodeName::Zk)).chain(clients).collect()
     }
 
-    /// The active controller; if two believe they are, the one of the later epoch.
+    /// The active controller. If two consider themselves active, the one with the higher epoch.
     pub fn active_controller(&self) -> Option<&Controller> {
         self.controllers.values().filter(|c| c.is_active).max_by_key(|c| c.quorum.epoch)
     }
 
-    /// How long a broker may be silent before it is fenced (with ZooKeeper: before its session expires).
+    /// How long a broker may miss heartbeats before it is fenced or, in ZooKeeper mode, its session expires.
     pub fn session_timeout(&self) -> Micros {
         let zookeeper = self.brokers.values().find_map(|b| b.zk.as_ref()).map(|zk| zk.settings.session_timeout);
         zookeeper.or_else(|| self.controllers.values().map(|c| c.settings.session_timeout).max()).unwrap_or(0)
     }
 
-    /// When a broker's session ends unless it is heard from.
+    /// When a broker's session expires unless it sends another heartbeat.
     pub fn session_ends_at(&self, broker: i32) -> Option<Micros> {
         if let Some(zookeeper) = &self.zookeeper {
             return zookeeper.sessions.iter().find(|s| s.client == NodeId(broker)).map(|s| s.expires_at);
@@ -264,7 +265,7 @@ impl Cluster {
         Some(c.contacts.get(&broker)?.last_at + c.settings.session_timeout)
     }
 
-    /// The cluster's metadata as committed, or as ZooKeeper has it: the truth about leaders and ISRs, even if no broker has read it yet.
+    /// The committed metadata, or ZooKeeper's. It is authoritative for leaders and ISRs, even if no broker has read it yet.
     pub fn metadata(&self) -> Option<&Rc<MetadataImage>> {
         let committed = || self.controllers.values().map(Controller::committed).max_by_key(|image| image.end_offset);
         self.zookeeper.as_ref().map(|zookeeper| &zookeeper.image).or_else(committed)
@@ -279,12 +280,12 @@ impl Cluster {
         })
     }
 
-    /// Whether a node's process runs. A paused process does.
+    /// Whether a node's process is running. A paused process counts as running.
     pub fn is_up(&self, node: NodeId) -> bool {
         self.processes.get(&node).is_some_and(|p| p.up)
     }
 
-    /// What somebody set in a broker's `server.properties`: for the whole cluster, then for this broker.
+    /// The entries of a broker's `server.properties`: first the cluster-wide ones, then this broker's own.
     pub fn properties(&self, broker: i32) -> Configs {
         let cluster = self.created.iter().flat_map(|cluster| cluster.configs.iter().cloned());
         let own = self.node_configs.get(&NodeId(broker)).into_iter().flat_map(|config| &config.set);

@@ -21,7 +21,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// The kind of a node, by its number.
+    /// The kind of a node, derived from its id.
     pub(super) fn of(node: NodeId) -> Kind {
         match node {
             ADMIN => Kind::Admin,
@@ -41,7 +41,7 @@ pub(super) enum Node<'a> {
     Producer(&'a mut ProducerNode),
     Consumer(&'a mut ConsumerNode),
     Share(&'a mut ShareNode),
-    /// It decides for itself what it does.
+    /// An external client, whose behavior is not simulated.
     Outside(&'a mut OutsideNode),
 }
 
@@ -92,7 +92,7 @@ impl Node<'_> {
         }
     }
 
-    /// Drops what was only in memory.
+    /// Drops the node's in-memory state.
     pub(super) fn crash(self) {
         match self {
             Node::Admin(_) | Node::Consumer(_) | Node::Share(_) | Node::Outside(_) => {}
@@ -112,7 +112,7 @@ impl Node<'_> {
         }
     }
 
-    /// Answers a request with an error that somebody asked for.
+    /// Responds to a request with an injected error.
     pub(super) fn refuse(self, incoming: &Incoming, error: ErrorCode, out: &mut Effects) {
         match self {
             Node::Broker(broker) => broker.refuse(incoming, error, out),
@@ -144,7 +144,7 @@ impl Node<'_> {
         }
     }
 
-    /// A client has closed a connection to it.
+    /// Handles a client closing a connection to this node.
     pub(super) fn on_closed(self, now: Micros, connection: u64, out: &mut Effects) {
         if let Node::Broker(broker) = self {
             broker.on_closed(now, connection, out);
@@ -160,7 +160,7 @@ impl Node<'_> {
             (Node::Producer(producer), Timer::Producer(timer)) => producer.client.on_timer(now, timer, out),
             (Node::Consumer(consumer), Timer::Consumer(timer)) => consumer.client.on_timer(now, timer, out),
             (Node::Share(consumer), Timer::Consumer(timer)) => consumer.client.on_timer(now, timer, out),
-            // The timer belongs to a producer whose name a consumer has now, or the reverse.
+            // The timer is stale: it belongs to an earlier client of another kind with the same name.
             _ => {}
         }
     }

@@ -1,4 +1,4 @@
-//! Programs outside of the simulation, such as stock Kafka clients: their connections, their requests, and what they are told.
+//! External clients, such as stock Kafka clients: their connections, their requests and the replies to them.
 
 mod node;
 
@@ -16,20 +16,20 @@ use crate::world::grammar::client_name;
 pub use node::{Answered, OutsideNode, Trouble, Write};
 use std::rc::Rc;
 
-/// How many programs are remembered after they have ended. Some give themselves a new name each time they start.
+/// How many disconnected external clients are kept. Some clients use a new name each time they start.
 const MOST_ENDED: usize = 1_000;
 
-/// What a program outside of the simulation is told.
+/// A response or notification for an external client.
 #[derive(Clone, Debug)]
 pub enum Reply {
-    /// The broker has answered a request.
+    /// The broker's response to a request.
     Response { connection: u64, call: i32, response: Response },
-    /// The connection is closed, or nobody accepted it.
+    /// The connection was closed or could not be established.
     Closed { connection: u64 },
 }
 
 impl Cluster {
-    /// Takes in what a program outside has done. Nothing is refused: what comes too late has no effect.
+    /// Handles an input from an external client. It is never rejected: a stale input has no effect.
     pub(super) fn on_outside(&mut self, input: &Outside) {
         let (Outside::Connect { connection, .. } | Outside::Request { connection, .. } | Outside::Close { connection }) = *input;
         let known = self.connections.get(&connection).copied();
@@ -37,12 +37,12 @@ impl Cluster {
         match (input, known) {
             (Outside::Connect { client, broker, library, .. }, None) => self.accept(connection, client, NodeId(*broker), library.as_ref()),
             (Outside::Connect { .. }, Some(_)) | (_, None) => {}
-            // Whatever a paused process has sent, the cluster hears of it later.
+            // Input from a paused client is deferred until the client resumes.
             (_, Some((client, _))) if self.paused.contains(&client) => self.defer(client, Deferred::Outside(self.origin, input.clone())),
             (Outside::Request { call, request, .. }, Some((client, broker))) => {
                 let told = self.outside_mut(client).map(|node| node.asks(now, request)).unwrap_or_default();
                 told.into_iter().for_each(|fact| self.add_fact(client, fact));
-                // Real clients have timeouts of their own, and close the connection after one.
+                // Real clients enforce their own timeouts, and close the connection when one expires.
                 let timeout = Some(FOREVER).filter(|_| !matches!(**request, Request::Produce { acks: 0, .. }));
                 self.network.call(now, &mut self.network_rng, client, broker, connection, *call as u64, request.clone(), timeout);
             }
@@ -62,27 +62,27 @@ impl Cluster {
         }
     }
 
-    /// Which clients have connections from outside, one for each connection.
+    /// The client of each open external connection. A client with several connections appears several times.
     pub fn connected(&self) -> impl Iterator<Item = NodeId> {
         self.connections.values().map(|(client, _)| *client)
     }
 
-    /// Whether a program outside is or was there.
+    /// Whether any external client is or has been connected.
     pub fn has_been_connected(&self) -> bool {
         self.clients.values().any(|client| matches!(client, ClientNode::Outside(_)))
     }
 
-    /// The open connections of programs outside.
+    /// The ids of the open external connections.
     pub fn connections(&self) -> Vec<u64> {
         self.connections.keys().copied().collect()
     }
 
-    /// How far the clocks of programs outside are ahead of the cluster's.
+    /// How many milliseconds the clocks of external clients are ahead of the cluster's clock.
     pub fn ahead_ms(&self) -> i64 {
         self.created.as_ref().and_then(|cluster| cluster.start_ms).map_or(0, |start_ms| start_ms - EPOCH / MILLISECOND)
     }
 
-    /// The input with other batches; `None` if it sends none.
+    /// A copy of a produce request with `change` applied to each batch. `None` for any other input.
     fn with_batches(&self, input: &Outside, change: impl Fn(&TopicPartition, &RecordBatch) -> RecordBatch) -> Option<Outside> {
         let Outside::Request { connection, call, request } = input else { return None };
         let Request::Produce { transactional_id, adds_partitions, acks, timeout, topic_ids, batches } = &**request else { return None };
@@ -97,14 +97,14 @@ impl Cluster {
         Some(Outside::Request { connection: *connection, call: *call, request: Rc::new(request) })
     }
 
-    /// The input as a recording has it: without most records of stock clients.
+    /// The command in the form in which it is recorded: without most records of stock clients.
     pub fn recorded(&self, command: &Command) -> Command {
         let Command::Outside(input) = command else { return command.clone() };
         let recorded = self.with_batches(input, |partition, batch| batch.recorded(self.is_compacted(&partition.topic)));
         Command::Outside(recorded.unwrap_or_else(|| input.clone()))
     }
 
-    /// The input with a mark on records for compacted topics, which a recording keeps; `None` if it has none.
+    /// Marks the input's batches for compacted topics, so that a recording keeps their records. `None` if it has no such batches.
     pub(super) fn with_kept_records(&self, input: &Outside) -> Option<Outside> {
         let Outside::Request { request, .. } = input else { return None };
         let Request::Produce { batches, .. } = &**request else { return None };
@@ -138,7 +138,7 @@ impl Cluster {
         }
     }
 
-    /// Forgets the oldest program that has ended if there are too many of them.
+    /// Removes the oldest disconnected external client if there are too many.
     fn forget_ended(&mut self) {
         let outside = self.clients.iter().filter(|(_, client)| matches!(client, ClientNode::Outside(_)));
         let ended: Vec<NodeId> = outside.map(|(node, _)| *node).filter(|node| !self.is_up(*node)).collect();
@@ -152,7 +152,8 @@ impl Cluster {
         }
     }
 
-    /// The name of a client from outside: its own, unless commands can't say that or a simulated client has it.
+    /// The node name for an external client: its client id, adjusted if that is not a valid name in commands or a running simulated client
+    /// has it.
     fn name_for(&self, client: &str) -> Rc<str> {
         let is_free = |name: &String| match self.client(name) {
             Some(node) => !self.is_up(node) || matches!(self.clients.get(&node), Some(ClientNode::Outside(_))),
@@ -163,7 +164,7 @@ impl Cluster {
         std::iter::once(name.clone()).chain(others).find(is_free).unwrap_or(name).into()
     }
 
-    /// Passes a broker's answer on to the program outside that has asked.
+    /// Forwards a broker's response to the external client that sent the request.
     pub(super) fn answer_outside(&mut self, ends: (NodeId, NodeId), connection: u64, call: u64, request: &Request, response: Response) {
         let (client, now) = (ends.0, self.now);
         if let Some(fact) = self.outside_mut(client).and_then(|node| node.gets(now, request, &response)) {
@@ -180,7 +181,7 @@ impl Cluster {
         self.replies.push(Reply::Response { connection, call: call as i32, response });
     }
 
-    /// States which batches a client has got the ack for.
+    /// Emits a `BatchAcknowledged` fact for each batch that the response acknowledges.
     fn note_acks(&mut self, (client, broker): (NodeId, NodeId), request: &Request, produced: &[ProducedPartition]) {
         let Request::Produce { transactional_id: transaction, acks, batches, .. } = request else { return };
         for ProducedPartition { partition, error, base_offset, .. } in produced {
@@ -188,21 +189,21 @@ impl Cluster {
             let (partition, base_offset) = (partition.clone(), *base_offset);
             let last_offset = base_offset + batch.last_offset - batch.base_offset;
             let log = self.brokers.get(&broker.0).and_then(|broker| broker.log(&partition));
-            // It has none there if it was truncated while the response was on its way.
+            // The log has no epoch for the offset if it was truncated while the response was in flight.
             let Some(leader_epoch) = log.and_then(|log| log.epochs.epoch_for_offset(base_offset)) else { continue };
             let (acks, transaction) = (*acks, transaction.clone());
             self.add_fact(client, Fact::BatchAcknowledged { partition, base_offset, last_offset, leader_epoch, acks, transaction });
         }
     }
 
-    /// States which records a client has received.
+    /// Emits a `RecordsRead` fact for each partition for which the response has records.
     fn note_reads(&mut self, client: NodeId, request: &Request, fetched: &[FetchedPartition]) {
         let Request::Fetch(fetch) = request else { return };
         for got in fetched {
             let Some(asked) = fetch.partitions.iter().find(|asked| asked.partition == got.partition) else { continue };
             let data = || got.batches.iter().filter(|batch| matches!(batch.kind, BatchKind::Data | BatchKind::Transactional));
             let Some((first, last)) = data().next().zip(data().next_back()) else { continue };
-            // The client skips what comes before its position.
+            // The client skips the records before its position.
             let first_offset = first.base_offset.max(asked.fetch_offset);
             let skipped = first.iter().take_while(|(offset, _)| *offset < first_offset).count();
             let records = (data().map(|batch| batch.records.len()).sum::<usize>() - skipped) as i32;
@@ -211,7 +212,7 @@ impl Cluster {
         }
     }
 
-    /// Tells the program outside that had this connection that it is gone.
+    /// Notifies the external client that owned this connection that the connection is closed.
     pub(super) fn connection_lost(&mut self, to: NodeId, connection: u64) {
         if self.connections.get(&connection).is_some_and(|(client, _)| *client == to) {
             self.connections.remove(&connection);
@@ -219,7 +220,7 @@ impl Cluster {
         }
     }
 
-    /// Closes the connections of a process that is gone. The program behind it may still run, and is told.
+    /// Closes the connections of an external client whose node went down. The real program may still be running, so it is notified.
     pub(super) fn close_outside(&mut self, node: NodeId) {
         let Cluster { connections, replies, .. } = self;
         connections.retain(|connection, (client, _)| {
@@ -231,7 +232,8 @@ impl Cluster {
     }
 }
 
-/// The errors that a response tells of. Whoever only asks where something is asks again until there is an answer, so that is none.
+/// The errors in a response. Errors of `Metadata` and `FindCoordinator` requests are ignored, because clients retry those until they
+/// succeed.
 fn errors(request: &Request, response: &Response) -> Vec<(Option<TopicPartition>, ErrorCode)> {
     let is_search = matches!(
         request,
@@ -249,7 +251,7 @@ fn errors(request: &Request, response: &Response) -> Vec<(Option<TopicPartition>
         Response::Refused(refused) => refused.error,
         Response::Transaction(TransactionResponse::Producer { error, .. } | TransactionResponse::AddPartitions { error, .. }) => *error,
         Response::Group(answer) => match &**answer {
-            // A new member gets its id with this one (KIP-394).
+            // This error only gives a new member its id (KIP-394).
             GroupResponse::JoinGroup { error: ErrorCode::MemberIdRequired, .. } => ErrorCode::None,
             GroupResponse::JoinGroup { error, .. }
             | GroupResponse::SyncGroup { error, .. }

@@ -34,7 +34,7 @@ pub(super) fn share_consumer(configs: &Configs) -> Result<ShareConsumerConfig, C
 }
 
 impl Command {
-    /// What is wrong with the configuration of a client that it opens. Kafka's clients answer with a bare `ConfigException`.
+    /// The configuration error of the client that this command opens, if any. Kafka's clients only throw a bare `ConfigException`.
     pub fn config_error(&self) -> Option<ConfigError> {
         match self {
             Command::Producer { configs, .. } => producer(configs).err(),

@@ -1,4 +1,4 @@
-//! Knows equal states of clusters, whenever those started.
+//! Hashes a cluster's state independently of when the cluster started, to detect equal states.
 
 use super::{Cluster, Event};
 use crate::sim::{EPOCH, MILLISECOND, Micros, PortableHasher, SECOND};
@@ -6,8 +6,8 @@ use std::hash::{Hash, Hasher};
 
 const YEAR: Micros = 365 * 24 * 3_600 * SECOND;
 
-/// Hashes instants as the time from `now`. They are known by their size: the clock starts so far from zero that no offset, number or
-/// duration comes near.
+/// Hashes instants relative to `now`. Instants are recognized by their magnitude: the clock starts so far from zero that no offset, count
+/// or duration comes close.
 struct Relative {
     now: Micros,
     hasher: PortableHasher,
@@ -67,7 +67,7 @@ impl Hash for Cluster {
             next_call,
             next_client,
             next_process,
-            // How it came here, and what it has yet to tell of that, is no part of where it is.
+            // These fields describe the cluster's history and pending output, not its state.
             step: _,
             now_since: _,
             fact_count: _,
@@ -80,13 +80,13 @@ impl Hash for Cluster {
         (now, seed, created, controllers, zookeeper, brokers, clients, network).hash(state);
         (admin, config, node_configs, processes, paused, names, next_records).hash(state);
         (connections, network_rng, next_call, next_client, next_process).hash(state);
-        // Alarms are for those who give the commands.
+        // Alarms only wake the observers, so they are not part of the state.
         queue.events().filter(|(_, event)| !matches!(event, Event::Alarm { .. })).for_each(|event| event.hash(state));
     }
 }
 
 impl Cluster {
-    /// A hash of its state. Two clusters that differ only in when they started have the same, and observing one doesn't change it.
+    /// A hash of the cluster's state. It is equal for two clusters that differ only in when they started, and observers do not affect it.
     pub fn state_hash(&self) -> u64 {
         let mut state = Relative { now: self.now, hasher: PortableHasher::default() };
         self.hash(&mut state);

@@ -41,9 +41,9 @@ impl Cluster {
         Some(event)
     }
 
-    /// Sets the clock to `at`, before which nothing is due.
+    /// Advances the clock to `at`. No event may be due before that time.
     pub(in crate::world) fn idle_to(&mut self, at: Micros) {
-        assert!(self.queue.next_at().is_none_or(|next| next >= at), "nothing is due before");
+        assert!(self.queue.next_at().is_none_or(|next| next >= at), "no event is due before the new time");
         self.set_clock(at);
     }
 
@@ -53,25 +53,25 @@ impl Cluster {
         }
     }
 
-    /// How many events have been handled at this very instant.
+    /// How many events have been handled at the current instant.
     pub fn steps_now(&self) -> u64 {
         self.step - self.now_since
     }
 
-    /// Where a command comes in a run if it is given now.
+    /// The position in the run of a command that is applied now.
     pub fn when(&self) -> When {
         let more_are_due = self.next_at().is_some_and(|next| next <= self.now);
         When { at: self.now, steps: more_are_due.then(|| self.steps_now()) }
     }
 
-    /// Whether the next step comes before this place.
+    /// Whether the next step comes before the position `when`.
     pub fn is_due_before(&self, when: When) -> bool {
         let done = if self.now == when.at { self.steps_now() } else { 0 };
         let is_counted = || when.steps.is_none_or(|steps| done < steps);
         self.now <= when.at && self.next_at().is_some_and(|next| next < when.at || (next == when.at && is_counted()))
     }
 
-    /// Hands out the next delivery; returns false if there is none. Its facts are told before the next node acts.
+    /// Dispatches the next delivery and passes its facts to `observe` before any other node runs. Returns false if there is no delivery.
     pub(in crate::world) fn hand_out(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) -> bool {
         self.drain_schedule();
         let Some((origin, delivery)) = self.network.deliveries.pop_front() else { return false };
@@ -85,7 +85,7 @@ impl Cluster {
         true
     }
 
-    /// Tells the facts that nobody has been told of yet. The observer takes them out of the list.
+    /// Passes the unreported facts to `observe`, which must remove them from the list.
     pub(in crate::world) fn tell(&mut self, observe: &mut dyn FnMut(&Cluster, &mut Vec<Entry>)) {
         if !self.untold.is_empty() {
             let mut facts = std::mem::take(&mut self.untold);
@@ -122,7 +122,7 @@ impl Cluster {
         self.with_node(node, |node, now, out| node.on_timer(now, timer, out));
     }
 
-    /// A resumed process handles, in order, what arrived while it was paused.
+    /// Lets a resumed process handle, in order, the inputs that were deferred while it was paused.
     pub(super) fn catch_up(&mut self, node: NodeId) {
         let deferred = self.processes.get_mut(&node).map(|p| std::mem::take(&mut p.deferred)).unwrap_or_default();
         for what in deferred {
@@ -208,7 +208,7 @@ impl Cluster {
     }
 
     fn apply_effects(&mut self, node: NodeId, process: u64, mut effects: Vec<Effect>) {
-        // Only facts explain: endless fetches and heartbeats pass on where they came from.
+        // Only facts serve as causes. Fetches and heartbeats that emit no fact pass on the origin that they received.
         let has_facts = effects.iter().any(|effect| matches!(effect, Effect::Fact(_)));
         let origin = if has_facts { Origin::Fact(self.fact_count) } else { self.origin };
         self.network.set_origin(origin);

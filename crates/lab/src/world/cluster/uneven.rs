@@ -1,15 +1,15 @@
-//! Time as it passes on busy machines, which a cluster has with `uneven=on`: everything takes longer by chance.
+//! Random delays that model busy machines, enabled with `uneven=on`.
 //!
-//! The bounds are what races on real clusters took (`tests/kafka/races`).
+//! The bounds were measured in races on real clusters (`tests/kafka/races`).
 
 use super::Cluster;
 use crate::sim::{MILLISECOND, Micros, SECOND};
 
-/// How much longer a message takes at most until its receiver handles it.
+/// The maximum extra delay before the receiver handles a message.
 pub(super) const MESSAGE: Micros = 300 * MILLISECOND;
-/// How long an application is interrupted at most before it sends a record.
+/// The maximum time that an application is interrupted before it sends a record.
 const INTERRUPTION: Micros = 50 * MILLISECOND;
-// How long a server takes to start, at least and at most.
+// The minimum and maximum time that a server takes to boot.
 const SHORTEST_BOOT: Micros = 2 * SECOND;
 const LONGEST_BOOT: Micros = 20 * SECOND;
 
@@ -18,7 +18,7 @@ impl Cluster {
         self.created.as_ref().is_some_and(|cluster| cluster.uneven)
     }
 
-    /// How long a server takes from its start until it does anything.
+    /// The time from starting a server until it begins to run.
     pub(super) fn boot_time(&mut self) -> Micros {
         if self.is_uneven() { SHORTEST_BOOT + self.network_rng.up_to(LONGEST_BOOT - SHORTEST_BOOT) } else { 0 }
     }

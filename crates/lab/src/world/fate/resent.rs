@@ -1,7 +1,7 @@
-//! Finds what clients from outside have stored twice or in another order, because they send again what failed, and aren't idempotent.
+//! Detects duplicated and reordered records caused by the retries of external clients that are not idempotent.
 //!
-//! Recordings leave most of their records out, so this goes by what the headers of their batches say: the checksum, and the timestamps of the
-//! first and the latest record. A client that stamps its records anew when it sends them again can't be found out.
+//! Recordings omit most of these clients' records, so detection uses the batch headers: the checksum, and the timestamps of the first and
+//! the latest record. Retries cannot be detected if the client gives its records new timestamps.
 
 use super::OffsetRange;
 use crate::kafka::log::Log;
@@ -10,7 +10,7 @@ use crate::sim::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// A batch is compared with so many before it.
+/// How many earlier batches are checked for a duplicate.
 const MOST: usize = 64;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -20,9 +20,9 @@ struct Batch {
     crc: u32,
     first_ms: i64,
     latest_ms: i64,
-    /// Whether its client had sent it before.
+    /// Whether the client had sent this batch before.
     comes_again: bool,
-    /// `None` while the client waits.
+    /// `None` while the client is waiting for the response.
     acknowledged: Option<bool>,
 }
 
@@ -30,32 +30,32 @@ struct Batch {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Resent {
     recent: VecDeque<Batch>,
-    /// Clients that are sending a batch again.
+    /// The clients with a retry that has not been appended yet.
     returning: Vec<NodeId>,
 }
 
-/// What is wrong with a batch that was sent again.
+/// The anomaly that a retried batch caused.
 pub(super) enum Found {
     /// The log has these records already.
     Twice(Vec<OffsetRange>),
-    /// It came behind later records, with which it shares a key. Of records that recordings leave out, nobody knows the keys.
+    /// The batch was stored after later records with the same key. Keys that the recording omits are assumed to match.
     Late,
 }
 
 impl Resent {
-    /// A client sends a batch that failed before.
+    /// Records that a client is retrying a failed batch.
     pub(super) fn returns(&mut self, client: NodeId) {
         self.returning.push(client);
     }
 
-    /// A client got the ack for a batch, or the request failed.
+    /// Records that a client's oldest outstanding batch was acknowledged or failed.
     pub(super) fn answered(&mut self, client: NodeId, acknowledged: bool) {
         if let Some(oldest) = self.recent.iter_mut().find(|batch| batch.client == client && batch.acknowledged.is_none()) {
             oldest.acknowledged = Some(acknowledged);
         }
     }
 
-    /// Compares a batch that the leader has just appended with those before it.
+    /// Compares a batch that the leader has just appended with the recent batches.
     pub(super) fn append(&mut self, client: NodeId, batch: &RecordBatch, log: &Log) -> Option<Found> {
         let Records::Sent(sent) = &batch.records else { return None };
         let returning = self.returning.iter().position(|other| *other == client).map(|at| self.returning.remove(at));
@@ -75,12 +75,12 @@ impl Resent {
 
     fn find(&mut self, new: &Batch, batch: &RecordBatch, log: &Log) -> Option<Found> {
         let own = || self.recent.iter().filter(|old| old.client == new.client);
-        // What a cut link held back can also come behind what was sent in its place.
+        // An original that a cut link delayed can also arrive after its retry.
         let is_same = |old: &&Batch| {
             let is_one_of_two = if new.comes_again { !old.comes_again && old.acknowledged != Some(true) } else { old.comes_again };
             is_one_of_two && (old.crc, old.first_ms) == (new.crc, new.first_ms)
         };
-        // Some clients put records that came later into the batch as well.
+        // Some clients add newer records to a batch when they retry it.
         let is_within = |old: &&Batch| old.acknowledged == Some(false) && new.first_ms <= old.first_ms && old.latest_ms <= new.latest_ms;
         let mut left = new.stored.to - new.stored.from;
         let fits = |old: &OffsetRange| {

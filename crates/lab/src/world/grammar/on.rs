@@ -1,4 +1,4 @@
-//! Parses what a line waits for, and what happens to the request that it has waited for.
+//! Parses the trigger of `on` and `wait on`, and the faults that can be injected into a request.
 
 use super::{COMMANDS, Expected, Line, Options, ParseError, Parsed, Word, later};
 use crate::kafka::config::nearest::nearest;
@@ -12,23 +12,23 @@ use strum::VariantNames;
 
 pub(crate) const PARTS: &[(&str, Part)] = &[("request", Part::Request), ("response", Part::Response)];
 pub(crate) const ALWAYS: &str = "always";
-/// Changes of an ISR by the names of Kafka's metrics (`IsrShrinksPerSec`).
+/// Triggers for ISR changes, named after Kafka's metrics (`IsrShrinksPerSec`).
 const ISR_CHANGES: &[&str] = &["IsrShrink", "IsrExpand"];
 const OF_REQUEST: &[&str] = &["from", "to", "nth", "times"];
 const OF_FACT: &[&str] = &["from", "nth", "times"];
 const MOST: i64 = 1_000_000;
 
-/// Everything that can be waited for: requests, and facts.
+/// The names of all requests and facts that can be used as a trigger.
 pub fn occurrences() -> impl Iterator<Item = &'static str> + Clone {
     Api::awaitable().map(Api::name).chain(Fact::VARIANTS.iter().chain(ISR_CHANGES).copied())
 }
 
-/// Whether a word says what happens then, unless it stands in quotes.
+/// Whether an unquoted word starts the action of an `on` command.
 pub(crate) fn begins_act(word: &str) -> bool {
     matches!(word, "off" | "error") || COMMANDS.iter().any(|(command, _)| *command == word)
 }
 
-/// `on Produce orders-0 nth=3 kill 1`, or `on off`.
+/// Parses `on Produce orders-0 nth=3 kill 1`, or `on off`.
 pub(super) fn on(line: &mut Line) -> Parsed<Command> {
     if is_last(line, "off") {
         line.words.next();
@@ -52,7 +52,7 @@ pub(super) fn on(line: &mut Line) -> Parsed<Command> {
     Ok(Command::On { occurrence, times: times.unwrap_or(Some(1)), command })
 }
 
-/// What `wait on` waits for; `None` if nothing more is said.
+/// Parses the optional trigger of `wait on`.
 pub(super) fn awaited(line: &mut Line) -> Parsed<Option<Occurrence>> {
     if line.words.as_slice().is_empty() {
         return Ok(None);
@@ -68,7 +68,7 @@ fn is_last(line: &Line, text: &str) -> bool {
     matches!(line.words.as_slice(), [word] if word.raw == text)
 }
 
-/// What is waited for, and the options that say something else.
+/// Parses a trigger. Also returns the options that are not part of the trigger.
 fn occurrence(line: &mut Line) -> Parsed<(Occurrence, Options)> {
     let word = line.next(Expected::Occurrence)?;
     let name = occurrences().find(|name| *name == word.text).ok_or_else(|| {
@@ -95,7 +95,8 @@ fn occurrence(line: &mut Line) -> Parsed<(Occurrence, Options)> {
     Ok((occurrence, options))
 }
 
-/// `delay request 2s`, or `lose response`: of the request that was waited for, or of one in hand, as `lose response p1 1`.
+/// Parses `delay request 2s` or `lose response`. The fault applies to the triggering request or, as in `lose response p1 1`, to a request
+/// in flight.
 pub(super) fn fault(word: &Word, request: Option<Api>, line: &mut Line) -> Parsed<Command> {
     let part = line.choice(PARTS)?;
     let fault = match word.text.as_str() {

@@ -1,6 +1,7 @@
-//! Parses what programs outside of the simulation did, as a server recorded it.
+//! Parses `outside` commands: the inputs from external clients that a server recorded.
 //!
-//! A request stands in its line as `postcard` in base64, so old recordings open as long as the types of `kafka::protocol` keep their shape.
+//! A request is serialized with `postcard` and encoded in base64, so old recordings can be opened as long as the types in `kafka::protocol`
+//! keep their layout.
 
 use super::{Expected, Line, Parsed, Word, is_client};
 use crate::kafka::protocol::{AdminRequest, Request};
@@ -9,10 +10,10 @@ use base64::Engine;
 use base64::engine::general_purpose::{GeneralPurpose, URL_SAFE_NO_PAD};
 use std::rc::Rc;
 
-/// How a line writes the bytes of a request.
+/// The base64 encoding of a request's bytes in a line.
 pub(in crate::world) const REQUEST: GeneralPurpose = URL_SAFE_NO_PAD;
 
-/// The name under which commands know a client that calls itself so.
+/// Converts a client id into a name that is valid in commands.
 pub(in crate::world) fn client_name(text: &str) -> String {
     let name: String = text.chars().map(|c| if c.is_alphanumeric() || "._-".contains(c) { c } else { '_' }).collect();
     match name.as_str() {
@@ -41,7 +42,7 @@ pub(super) fn outside(line: &mut Line) -> Parsed<Outside> {
     })
 }
 
-/// The request that a server recorded.
+/// Decodes a recorded request.
 fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
     let bytes = REQUEST.decode(&data.text).ok().filter(|bytes| !is_nested(bytes));
     let request: Option<Request> = bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok());
@@ -51,10 +52,10 @@ fn request(name: &Word, data: &Word) -> Parsed<Rc<Request>> {
         .ok_or_else(|| data.error(Expected::Request))
 }
 
-/// Whether somebody wrapped a request more than once, which could go on until the stack is full.
+/// Whether a request is wrapped in `Validate` more than once. Unbounded nesting could overflow the stack during deserialization.
 fn is_nested(bytes: &[u8]) -> bool {
     let wrapped = |request| AdminRequest::Validate(Box::new(request));
     let twice = Request::Admin(wrapped(wrapped(AdminRequest::DeleteTopics(Vec::new()))));
-    // A byte for each of the three.
+    // The prefix is one tag byte for each of the three enum variants.
     postcard::to_allocvec(&twice).is_ok_and(|twice| bytes.starts_with(&twice[..3]))
 }

@@ -1,4 +1,4 @@
-//! Parses what a run promises.
+//! Parses the `promise` command.
 
 use super::{Expected, Line, Parsed, describe};
 use crate::world::command::Promise;

@@ -1,12 +1,12 @@
-//! Another setting in a command, for whoever asks what it would have changed.
+//! Reads and overrides the settings of a command, to simulate alternatives to a run.
 
 use super::{CLUSTER, ParseError, Word, words};
 use crate::kafka::config::{Scope, lookup};
 use crate::world::command::Command;
 
 impl Command {
-    /// The same command with a setting such as `acks=all` in place of its own, or of the default. `None` if it neither has such a setting nor
-    /// starts something that knows it. With `of`, only the settings of this client or topic count.
+    /// A copy of the command with a setting such as `acks=all` added or replaced. Returns `None` if the command neither has that setting
+    /// nor creates something that supports it. With `of`, only the command of that client or topic is changed.
     pub fn with(&self, of: Option<&str>, setting: &str) -> Option<Result<Command, ParseError>> {
         let (name, _) = setting.split_once('=')?;
         let line = self.settings_line()?;
@@ -20,18 +20,19 @@ impl Command {
         Some(Command::parse(&others.chain([setting]).collect::<Vec<_>>().join(" ")))
     }
 
-    /// The value that it gives to an option or configuration.
+    /// The value that the command sets for an option or configuration.
     pub fn setting(&self, name: &str) -> Option<String> {
         let (words, _) = words(&self.settings_line()?).ok()?;
         words.into_iter().find(|word| word.name.as_deref() == Some(name)).map(|word| word.text)
     }
 
-    /// Its line; `None` for those that are long and have no settings.
+    /// The command's line, or `None` for `outside` and `world`, whose lines are long and have no settings.
     fn settings_line(&self) -> Option<String> {
         (!matches!(self, Command::Outside(_) | Command::World(_))).then(|| self.to_string())
     }
 
-    /// Whether it starts something that has such a setting. Of a name that clients, topics and brokers have, only the first of these count.
+    /// Whether the command creates something that supports this setting. A name that exists in several scopes belongs to the first of
+    /// clients, topics and brokers.
     fn knows(&self, name: &str) -> bool {
         let is_known = |scope| lookup(scope, name).is_some();
         let is_of_clients = is_known(Scope::Producer) || is_known(Scope::Consumer);

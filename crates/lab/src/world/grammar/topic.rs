@@ -1,4 +1,4 @@
-//! Parses `topic …`: a new topic, or one that begins as it is in another cluster.
+//! Parses `topic …`: a new topic, or one that starts in the state that it has in another cluster.
 
 use super::{Expected, Line, Options, Parsed, Word, brokers, node_id};
 use crate::kafka::config::Scope;
@@ -25,7 +25,7 @@ pub(super) fn topic(line: &mut Line) -> Parsed<Command> {
             replication_factor: options.read("replication", |word| word.number(i16::MIN.into(), i16::MAX.into()))?.unwrap_or(-1) as i16,
         },
     };
-    // What is left describes partitions that exist elsewhere, and needs both.
+    // Any remaining option describes existing partitions, which requires both `replicas` and `leader`.
     let missing = if matches!(placement, Placement::Automatic { .. }) { "replicas" } else { "leader" };
     match options.given.first() {
         Some(_) => Err(options.missing(Expected::Given(missing))),
@@ -38,7 +38,7 @@ fn lists(word: &Word) -> Parsed<Vec<Vec<i32>>> {
     word.text.split('/').map(brokers).collect::<Option<_>>().ok_or_else(|| word.error(Expected::Brokers))
 }
 
-/// Partitions as they are elsewhere. Only the leader of each has to be given, and otherwise all its replicas are in sync.
+/// Parses the state of existing partitions. Only the leaders are required; by default all replicas are in sync.
 fn existing(replicas: &[Vec<i32>], leaders: &Word, options: &mut Options) -> Parsed<Vec<PartitionRegistration>> {
     let count = replicas.len();
     let leader = |(text, replicas): (&str, &Vec<i32>)| match text {

@@ -1,4 +1,4 @@
-//! Turns a pasted cluster into the scenario that begins with it: with the same ids, racks, assignments, leaders and ISRs, but empty logs.
+//! Builds the scenario that recreates a pasted cluster, with the same ids, racks, assignments, leaders and ISRs, but empty logs.
 
 use super::{Partition, Paste, Remark, Topic};
 use crate::kafka::config::{Config, Scope};
@@ -7,7 +7,7 @@ use crate::sim::SECOND;
 use crate::world::command::{Command, NewCluster, NodeName, PARTITION_LISTS, Placement};
 use crate::world::grammar::MAX_BROKER;
 
-/// Kafka's own topics, and the configurations by which brokers know how many partitions they have.
+/// Kafka's internal topics, each with the broker configuration that sets its partition count.
 const OWN_TOPICS: [(&str, &str); 3] = [
     ("__consumer_offsets", "offsets.topic.num.partitions"),
     ("__transaction_state", "transaction.state.log.num.partitions"),
@@ -15,7 +15,7 @@ const OWN_TOPICS: [(&str, &str); 3] = [
 ];
 
 impl Paste {
-    /// The scenario, if any broker is known.
+    /// The scenario that recreates the cluster, or `None` if no broker is known.
     pub fn scenario(&self) -> Option<String> {
         if !self.is_cluster() {
             return None;
@@ -26,8 +26,8 @@ impl Paste {
         Some(whole.commands().iter().map(|command| format!("{command}\n")).collect())
     }
 
-    /// Adds the partitions that are not described or not understood. They are in sync on the brokers of the nearest one that is, because
-    /// `--under-replicated-partitions` prints only those in trouble.
+    /// Adds the partitions that are not described or not understood. Each is assumed to be in sync on the brokers of the nearest described
+    /// partition, because `--under-replicated-partitions` prints only unhealthy partitions.
     fn complete(&mut self) {
         let down = self.down();
         let running = self.brokers.iter().map(|broker| broker.id).find(|id| !down.contains(id));
@@ -35,7 +35,7 @@ impl Paste {
             let known: Vec<(i32, PartitionRegistration)> = topic.partitions.drain(..).filter_map(|p| Some((p.number, p.state?))).collect();
             let assumed = |number: i32| {
                 let (_, nearest) = known.iter().min_by_key(|(other, p)| (p.leader == NO_LEADER, other.abs_diff(number)))?;
-                // If all that are described are offline, any broker that runs will do.
+                // If all described partitions are offline, use any running broker.
                 let (leader, mut replicas) = match (nearest.leader, running) {
                     (NO_LEADER, None) => return Some(nearest.clone()),
                     (NO_LEADER, Some(running)) => (running, vec![running]),
@@ -53,7 +53,7 @@ impl Paste {
         }
     }
 
-    /// The simulation's brokers have ids up to 3000. If one has a higher id, all are numbered from 1.
+    /// Renumbers all brokers from 1 if any id exceeds the simulation's maximum of 3000.
     pub fn number_anew(&mut self) {
         if self.brokers.iter().all(|broker| broker.id <= MAX_BROKER) {
             return;
@@ -92,7 +92,8 @@ impl Paste {
         self.remarks.append(&mut remarks);
     }
 
-    /// The brokers that are down: no leader has them in its ISR or is copying a partition to them, though they have replicas.
+    /// The brokers that are assumed to be down: they have replicas, but are neither in the ISR nor an adding replica of any partition with
+    /// a leader.
     fn down(&self) -> Vec<i32> {
         let of = |id: i32| self.states().filter(move |state| state.replicas.contains(&id));
         let lives = |id: i32| of(id).any(|p| p.leader != NO_LEADER && (p.isr.contains(&id) || p.adding_replicas.contains(&id)));
@@ -100,7 +101,7 @@ impl Paste {
         ids.filter(|id| of(*id).next().is_some() && !lives(*id) && !self.running.contains(id)).collect()
     }
 
-    /// The partitions that are known.
+    /// The states of all partitions that were parsed successfully.
     pub fn states(&self) -> impl Iterator<Item = &PartitionRegistration> {
         self.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|partition| partition.state.as_ref())
     }
@@ -124,7 +125,7 @@ impl Paste {
         let mut commands = vec![Command::Cluster(self.cluster())];
         let down = self.down();
         if !down.is_empty() {
-            // A broker that has just started would stop without telling the controller.
+            // Wait first, because a broker that has only just started would stop without a controlled shutdown.
             commands.push(Command::Wait { duration: SECOND });
             commands.extend(down.into_iter().map(|broker| Command::Stop { node: NodeName::Node(broker) }));
         }

@@ -1,4 +1,5 @@
-//! "How likely is it?": a worker runs a plan again and again and counts the runs that lose a record. Any of them can be opened.
+//! The "How likely is it?" panel's state: a web worker simulates a plan many times and counts the runs that lose a record. The user can
+//! open any of these runs.
 
 mod view;
 
@@ -29,16 +30,15 @@ use std::rc::Rc;
 use view::{Answer, OddsView, OpenedView, Panel};
 use yew::{Html, html};
 
-/// How many runs are counted with each setting.
 const RUNS: usize = 1_000;
-/// What the first producer sends a second, unless a person chooses something else: enough for a loss to show.
+/// The first producer's default send rate, which is high enough for a loss to occur.
 const RATE: u32 = 10;
-/// How many small charts the one over the timeline is as high as.
+/// The height of the chart above the timeline, as a multiple of a small chart's height.
 const ROWS: usize = 3;
 
 pub(crate) struct OddsState {
     plan: Plan,
-    /// Why it can't be counted, in English and Korean.
+    /// Why the plan can't be simulated, in English and Korean.
     refused: Option<[String; 2]>,
     worker: Option<Worker>,
     begun: Option<Begun>,
@@ -52,29 +52,29 @@ impl Default for OddsState {
     }
 }
 
-/// A counting that has begun, and may have ended.
+/// An odds calculation that is running, stopped or finished.
 struct Begun {
-    /// The instant from which the runs differ, and how many commands the run had then.
+    /// The instant from which the runs differ. `commands` is the number of commands applied by then.
     at: Rc<str>,
     commands: usize,
-    /// Who sends more than before.
+    /// The names of the producers that send in the runs.
     senders: Rc<str>,
     counts: Rc<Vec<Count>>,
     goes_on: bool,
     has_broken_off: bool,
     pace: Pace,
-    /// The index of the setting whose run was asked for last.
+    /// The index of the setting for which the user last requested a run.
     of: usize,
     opened: Option<Opened>,
 }
 
-/// One of the runs.
+/// A sampled run that the user has opened.
 struct Opened {
     of: usize,
     outcome: Outcome,
     run: FoundRun,
     lang: Lang,
-    /// From when on nothing could save its record, once that is known.
+    /// The instant from which the loss of the record was unavoidable, once that is known.
     decided: Option<Micros>,
     id: RunId,
 }
@@ -141,7 +141,7 @@ impl OddsState {
         });
     }
 
-    /// Takes in what the worker tells; nothing if it broke off.
+    /// Handles a message from the worker. `None` means that the worker failed.
     fn hear(&mut self, news: Option<&News>, screen: &mut Screen) {
         let Some(begun) = &mut self.begun else { return };
         match news {
@@ -193,14 +193,14 @@ impl OddsState {
         set_if_changed(&mut self.view, view);
     }
 
-    /// The rail's page.
+    /// Renders the panel.
     pub(crate) fn view(&self, ui: &Ui) -> Html {
         html! { <Panel {ui} view={&self.view} /> }
     }
 }
 
 impl Begun {
-    /// What came of the runs, for each setting.
+    /// A text summary of the results for each setting.
     fn result(&self, lang: Lang) -> String {
         let told = self.counts.iter().map(|count| {
             let result = result(lang, [count.lost_at.len(), count.runs]);
@@ -218,7 +218,7 @@ impl Begun {
         self.opened = Some(opened);
     }
 
-    /// Over the timeline of the run that was opened stands when the others lost their records.
+    /// Updates the overlays of the opened run, including the chart above its timeline that shows when the other runs lost records.
     fn refresh(&mut self, event: &Event, screen: &mut Screen) {
         let Some(opened) = self.opened.as_mut().filter(|opened| opened.is_shown(screen)) else { return };
         let lang = screen.ui.lang;
@@ -238,10 +238,10 @@ impl Begun {
         if opened.decided.is_some_and(|at| at + EPOCH == now) {
             let (headline, because) = decided_now(lang);
             screen.run.narration.say(headline, because);
-            // The rail says it already.
+            // The rail already shows the explanation.
             screen.run.narration.why = None;
         }
-        // A telephone has no room for it.
+        // A phone has no room for the chart.
         if let Some(count) = self.counts.get(opened.of).filter(|_| screen.run.scene.layout.fold != Fold::Narrow) {
             let mark = opened.decided.map(|at| (at + EPOCH, decided_here(lang)));
             screen.run.overlay.odds = Some(over_time(lang, count, &screen.run.timeline.axes.axis, [now, end], mark));
@@ -267,7 +267,7 @@ impl Begun {
 }
 
 impl Opened {
-    /// Whether it is on the screen.
+    /// Whether this run is displayed.
     fn is_shown(&self, screen: &Screen) -> bool {
         self.id == screen.run.session.borrow().runs.present()
     }
@@ -286,12 +286,12 @@ impl FoundRun {
     }
 }
 
-/// The producers that send in the runs.
+/// The names of the producers that send in the runs, separated by commas.
 fn names(world: &World) -> Rc<str> {
     senders(world, None).into_iter().map(|(producer, _)| producer).collect::<Vec<_>>().join(", ").into()
 }
 
-/// How many of the runs had lost a record by when, as far as the run on the screen goes.
+/// Charts the cumulative number of runs that lost a record, up to the end of the displayed run.
 fn over_time(lang: Lang, count: &Count, axis: &Axis, [now, end]: [Micros; 2], mark: Option<(Micros, String)>) -> ChartView {
     let mut points: Vec<(X, i64)> = Vec::new();
     for (lost, at) in (1..).zip(count.lost_at.iter().take_while(|at| **at + EPOCH <= end)) {

@@ -1,4 +1,4 @@
-//! The panel "How likely is it?": what is to be done in every run, the bars, and why one of the runs went as it did.
+//! Renders the "How likely is it?" panel: the plan for each run, the result bars, and the explanation of an opened run.
 
 use crate::app::act::{Act, Odds};
 use crate::app::stage::why::{Line, row_to};
@@ -13,17 +13,17 @@ use std::rc::Rc;
 use web_sys::HtmlFormElement;
 use yew::prelude::*;
 
-/// What the first producer may send: as much as it does, or so many records a second.
+/// The choices for the first producer's rate in records per second. `None` keeps its current rate.
 const RATES: [Option<u32>; 3] = [None, Some(super::RATE), Some(100)];
 
 #[derive(Clone, PartialEq)]
 pub(super) struct OddsView {
     pub(super) plan: Plan,
-    /// What can be done in every run.
+    /// The operations that the user can choose to perform in every run.
     pub(super) events: Vec<Event>,
     /// Whether the run has traffic of its own.
     pub(super) has_stream: bool,
-    /// Who writes meanwhile; empty if nobody does.
+    /// The names of the producers that send during the operation. Empty if there are none.
     pub(super) senders: Rc<str>,
     pub(super) refused: Option<AttrValue>,
     pub(super) answer: Option<Answer>,
@@ -35,7 +35,7 @@ impl Default for OddsView {
     }
 }
 
-/// As far as it was counted.
+/// The results of the runs so far.
 #[derive(Clone, PartialEq)]
 pub(super) struct Answer {
     /// The instant from which the runs differ.
@@ -44,7 +44,7 @@ pub(super) struct Answer {
     pub(super) counts: Rc<Vec<Count>>,
     pub(super) goes_on: bool,
     pub(super) has_broken_off: bool,
-    /// How much longer it takes.
+    /// The estimated remaining time.
     pub(super) left: Option<Micros>,
     pub(super) opened: Option<OpenedView>,
 }
@@ -148,7 +148,7 @@ fn answered(ui: &Ui, plan: &Plan, answer: &Answer) -> Html {
     }
 }
 
-/// What came of the runs with one setting.
+/// Renders the results for one setting as two bars: runs with a loss and runs without.
 fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool) -> Html {
     let lost = count.lost_at.len();
     let bar = |loses: bool, runs: usize| {
@@ -182,7 +182,7 @@ fn bars(ui: &Ui, of: usize, count: &Count, can_open: bool) -> Html {
     }
 }
 
-/// Why a run lost its record, and from when on nothing could save it; or what was done in it.
+/// Renders why a run lost its record and when the loss became unavoidable. For a run without a loss, renders its steps.
 fn why(ui: &Ui, OpenedView { steps, loses, decided: at }: &OpenedView) -> Html {
     let title = if *loses { Word::HowItBreaks } else { Word::HowItWent };
     let step = |line: (usize, &Line)| row_to(ui, line, Act::Odds(Odds::At(steps[line.0].at)));

@@ -1,4 +1,5 @@
-//! The cooperative sticky assignor: the target of the sticky assignor, in two rebalances for partitions that change owners.
+//! The cooperative sticky assignor: computes the same target as the sticky assignor, but moves a partition to a new owner over two
+//! rebalances.
 
 use super::{Assignment, Subscriber, Topics, sticky};
 use crate::record::TopicPartition;
@@ -6,7 +7,7 @@ use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// The sticky target without the partitions that another member has to give up first (CooperativeStickyAssignor).
+/// Returns the sticky assignment without the partitions that their current owner must revoke first (CooperativeStickyAssignor).
 pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
     let sticky::Target { mut assignment, transferring } = sticky::target(topics, members);
     let transferring = transferring.unwrap_or_else(|| changing_hands(members, &assignment));

@@ -14,7 +14,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// For each topic of a group, the racks of the replicas of each partition; empty if they aren't known.
+/// The replica racks of each partition, by topic. A partition's set is empty if its racks are unknown.
 pub type Topics = SortedMap<Topic, Vec<BTreeSet<Rc<str>>>>;
 
 /// The partitions of each member, in the assignor's order.
@@ -24,7 +24,7 @@ pub type Assignment = SortedMap<Rc<str>, Vec<TopicPartition>>;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Subscriber {
     pub member_id: Rc<str>,
-    /// Only static members have one.
+    /// The `group.instance.id` of a static member.
     pub instance_id: Option<Rc<str>>,
     pub subscription: Subscription,
 }
@@ -32,20 +32,20 @@ pub struct Subscriber {
 /// An assignor, as named by `partition.assignment.strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Assignor {
-    /// Consecutive partitions of each topic.
+    /// Gives each member a range of consecutive partitions of each topic.
     Range,
-    /// All partitions in turn.
+    /// Distributes all partitions over the members in turn.
     RoundRobin,
-    /// Keeps partitions with their owners, though members give all of them up during a rebalance.
+    /// Keeps partitions with their previous owners, although members revoke all partitions during a rebalance.
     Sticky,
-    /// Keeps partitions with their owners; those that move are given up in one rebalance and assigned in the next.
+    /// Keeps partitions with their owners. A partition that moves is revoked in one rebalance and assigned in the next.
     CooperativeSticky,
 }
 
 impl Assignor {
     pub const ALL: &'static [Assignor] = &[Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
 
-    /// Its name in the protocol.
+    /// The assignor's protocol name in JoinGroup.
     pub const fn name(self) -> &'static str {
         match self {
             Assignor::Range => "range",
@@ -55,7 +55,7 @@ impl Assignor {
         }
     }
 
-    /// The name of its class, without the package.
+    /// The name of the assignor's Java class, without the package.
     pub const fn class(self) -> &'static str {
         match self {
             Assignor::Range => "RangeAssignor",
@@ -69,8 +69,8 @@ impl Assignor {
         Assignor::ALL.iter().copied().find(|assignor| assignor.name() == name)
     }
 
-    /// Assigns the partitions of all subscribed topics; every member gets an entry. Topics without partitions count as unknown, and members
-    /// may be wrong about what they own.
+    /// Assigns the partitions of all subscribed topics. Every member gets an entry in the result. Topics without partitions are ignored,
+    /// and the members' ownership claims may be stale or conflicting.
     pub fn assign(self, topics: &Topics, members: &[Subscriber]) -> Assignment {
         let subscribed = |topic: &Topic| members.iter().any(|member| member.subscription.topics.contains(topic));
         let known = topics.iter().filter(|(topic, partitions)| !partitions.is_empty() && subscribed(topic));
@@ -84,7 +84,7 @@ impl Assignor {
     }
 }
 
-/// Static members by instance id, then dynamic ones by member id (AbstractPartitionAssignor.MemberInfo).
+/// Orders static members by instance id, followed by dynamic members by member id (AbstractPartitionAssignor.MemberInfo).
 fn member_order(a: &Subscriber, b: &Subscriber) -> Ordering {
     match (&a.instance_id, &b.instance_id) {
         (Some(a), Some(b)) => java::compare(a, b),
@@ -94,7 +94,7 @@ fn member_order(a: &Subscriber, b: &Subscriber) -> Ordering {
     }
 }
 
-/// By topic, in Java's order of strings, then by partition.
+/// Orders partitions by topic name, compared as Java does, and then by number.
 fn partition_order(a: &TopicPartition, b: &TopicPartition) -> Ordering {
     java::compare(&a.topic, &b.topic).then(a.partition.cmp(&b.partition))
 }
@@ -103,7 +103,7 @@ fn rack_of(member: &Subscriber) -> Option<&Rc<str>> {
     member.subscription.rack.as_ref().filter(|rack| !rack.is_empty())
 }
 
-/// Whether racks make a difference: a member shares one with some replica, and not every partition is on all racks.
+/// Whether to use rack-aware assignment: some member shares a rack with a replica, and not every partition has replicas in all racks.
 fn use_racks(member_racks: &BTreeSet<&Rc<str>>, partitions: &[&BTreeSet<Rc<str>>]) -> bool {
     let all: BTreeSet<&Rc<str>> = partitions.iter().flat_map(|racks| racks.iter()).collect();
     !member_racks.is_disjoint(&all) && partitions.iter().any(|racks| racks.len() != all.len())

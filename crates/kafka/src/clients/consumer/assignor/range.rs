@@ -7,14 +7,14 @@ use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// A topic during the assignment.
+/// The assignment state of one topic.
 struct TopicState<'a> {
     topic: &'a Topic,
     racks: &'a [BTreeSet<Rc<str>>],
     /// The subscribed members in order.
     members: Vec<&'a Subscriber>,
     needs_racks: bool,
-    /// Whether any member names a rack; otherwise the racks of replicas don't matter.
+    /// Whether any member has a rack. If none does, replica racks are ignored.
     racks_known: bool,
     unassigned: BTreeSet<i32>,
     assigned: SortedMap<Rc<str>, usize>,

@@ -1,10 +1,10 @@
-//! The round robin assignor: the members get all partitions in turn.
+//! The round-robin assignor: distributes all partitions over the members in turn.
 
 use super::{Assignment, Subscriber, Topics, member_order, nothing_for_each};
 use crate::java;
 use crate::record::TopicPartition;
 
-/// Goes by topic and partition, and skips members that aren't subscribed to the topic (RoundRobinAssignor).
+/// Assigns partitions in topic and partition order, skipping members that are not subscribed to the topic (RoundRobinAssignor).
 pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
     let mut assignment = nothing_for_each(members);
     let mut circle: Vec<&Subscriber> = members.iter().collect();

@@ -1,4 +1,4 @@
-//! What is known of a program outside: what it has asked for, and what it was told. Nobody knows what waits inside it.
+//! The state of an external client, inferred from its requests and responses. Its internal buffers are not visible.
 
 use crate::kafka::effect::{Effects, Reply};
 use crate::kafka::errors::ErrorCode;
@@ -13,66 +13,66 @@ use crate::world::command::Library;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
-/// Of so many partitions it is known what a program does with them.
+/// The maximum number of partitions whose reads or writes are tracked per client.
 const MOST_PARTITIONS: usize = 1_000;
-/// How many failed batches of a partition are recognised when they come again.
+/// How many failed batches are kept per partition to recognize retries.
 const MOST_FAILED: usize = 16;
 
-/// A program outside of the simulation. It runs as long as it has connections.
+/// An external client. It counts as running while it has open connections.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct OutsideNode {
     pub name: Rc<str>,
-    /// `None` if it doesn't say.
+    /// `None` if the client does not report its library.
     pub library: Option<Library>,
-    /// Since when it is there.
+    /// When the client connected.
     pub since: Micros,
-    /// When it last asked for something.
+    /// When the client last sent a request.
     pub heard_at: Micros,
-    /// The partitions that it writes to.
+    /// The partitions that the client writes to.
     pub writes: SortedMap<TopicPartition, Write>,
     pub last_ack: Option<Micros>,
-    /// The partitions that it reads.
+    /// The partitions that the client reads.
     pub reads: SortedMap<TopicPartition, Read>,
-    /// The group that it reads for.
+    /// The group that the client consumes for.
     pub group: Option<Rc<str>>,
-    /// What each of its members of that group was assigned: several programs can have the same client id.
+    /// The assignment of each of the client's members in that group. Several programs can share a client id.
     pub members: SortedMap<Rc<str>, Vec<TopicPartition>>,
-    /// Batches that failed, by their checksums: it may send them again.
+    /// The checksums and errors of failed batches, which the client may retry.
     failed: SortedMap<TopicPartition, Vec<(u32, Trouble)>>,
 }
 
-/// What became of the writes to a partition.
+/// The state of an external client's writes to one partition.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub struct Write {
     pub acks: i16,
-    /// Since when it has waited for an ack and got none.
+    /// When the client started waiting for an ack, if it is still waiting.
     pub waits_since: Option<Micros>,
-    /// How many requests have no answer yet.
+    /// The number of requests without a response.
     pub open: u32,
-    /// The latest answer.
+    /// The result of the latest completed request.
     pub answer: Option<Answered>,
 }
 
-/// How a request to write ended.
+/// The result of a produce request for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Answered {
-    /// With the ack for records up to this offset.
+    /// The records up to and including this offset were acknowledged.
     Acknowledged(i64),
     Failed(Trouble),
 }
 
-/// Why a request came to nothing.
+/// Why a request of an external client failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Trouble {
     Refused(ErrorCode),
-    /// The connection broke, and no error code travels over that.
+    /// The connection broke, so the client received no error code.
     Disconnected,
-    /// The program closed the connection itself before the answer came.
+    /// The client closed the connection before the response arrived.
     GivenUp,
 }
 
 impl Trouble {
-    /// The error by Kafka's own name.
+    /// The Kafka error code that corresponds to this failure.
     pub fn error(self) -> ErrorCode {
         match self {
             Trouble::Refused(error) => error,
@@ -82,17 +82,18 @@ impl Trouble {
     }
 }
 
-/// Where a partition is read.
+/// The state of an external client's reads from one partition.
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 pub struct Read {
-    /// The next offset that it asks for; `None` before it has asked.
+    /// The next offset that the client will fetch, or `None` before its first fetch.
     pub next: Option<i64>,
-    /// What became of its last request, if that failed.
+    /// Why the latest fetch failed, if it did.
     pub trouble: Option<Trouble>,
 }
 
 impl OutsideNode {
-    /// `before` had this name until it closed its last connection. That may be the same program, which now sends again what failed.
+    /// `before` is the disconnected client that had this name. It may be the same program, so its failed batches are kept to recognize
+    /// retries.
     pub(super) fn new(name: Rc<str>, now: Micros, before: Option<&OutsideNode>) -> OutsideNode {
         OutsideNode {
             name,
@@ -108,13 +109,13 @@ impl OutsideNode {
         }
     }
 
-    /// Since when it has waited for acks and got none at all.
+    /// Since when the client has been waiting for acks without receiving any.
     pub fn waits_since(&self) -> Option<Micros> {
         let first = self.writes.values().filter_map(|write| write.waits_since).min()?;
         Some(self.last_ack.map_or(first, |last| last.max(first)))
     }
 
-    /// Takes in a request. Returns what can be told of it.
+    /// Processes a request from the client, and returns the facts to emit.
     pub(super) fn asks(&mut self, now: Micros, request: &Request) -> Vec<Fact> {
         self.heard_at = now;
         match request {
@@ -138,7 +139,7 @@ impl OutsideNode {
                 self.group = Some(heartbeat.group.clone());
             }
             Request::Share(ShareRequest::Heartbeat { group, epoch: 0.., .. }) => self.group = Some(group.clone()),
-            // Consumers that choose their partitions themselves commit as well, and so do tools that reset a group.
+            // Consumers with manual assignment commit too. So do tools that reset a group, but those read no partitions.
             Request::Group(GroupRequest::OffsetCommit { group, .. }) if !self.reads.is_empty() => self.group = Some(group.clone()),
             Request::Group(GroupRequest::ConsumerGroupHeartbeat(heartbeat)) => self.leaves(&heartbeat.member_id),
             Request::Share(ShareRequest::Heartbeat { member_id, .. }) => self.leaves(member_id),
@@ -148,7 +149,7 @@ impl OutsideNode {
         Vec::new()
     }
 
-    /// Notes a batch that it sends. Returns what can be told of it, also that it comes again, if it does.
+    /// Records a batch that the client sends. Returns the facts to emit, including `BatchRetried` for a retry.
     fn writes_to(&mut self, now: Micros, partition: &TopicPartition, acks: i16, batch: &RecordBatch) -> Vec<Fact> {
         let records = batch.records.len() as i32;
         let mut told = Vec::new();
@@ -174,7 +175,7 @@ impl OutsideNode {
         told
     }
 
-    /// Takes in an answer. Returns what it tells the program of its group.
+    /// Processes a response to the client. Returns a `PartitionsAssigned` fact if the response carries an assignment.
     pub(super) fn gets(&mut self, now: Micros, request: &Request, response: &Response) -> Option<Fact> {
         match (request, response) {
             (Request::Produce { batches, .. }, Response::Produce(produced)) => self.written(now, batches, produced),
@@ -193,24 +194,21 @@ impl OutsideNode {
         None
     }
 
-    /// A call on one of its connections has ended.
+    /// Handles the end of a call on one of the client's connections.
     pub(in crate::world::cluster) fn on_reply(&mut self, reply: &Reply, out: &mut Effects) {
         if reply.result.is_err() {
             self.fails(&reply.request, Trouble::Disconnected).into_iter().for_each(|fact| out.fact(fact));
         }
     }
 
-    /// Notes that a request came to nothing. Returns which batches have no answer.
+    /// Records that a request failed. Returns a `RequestFailed` fact for each batch of a produce request.
     pub(super) fn fails(&mut self, request: &Request, trouble: Trouble) -> Vec<Fact> {
         match request {
             Request::Produce { batches, .. } => {
                 batches.iter().for_each(|(partition, batch)| self.write_fails(partition, batch, trouble));
                 let error = Some(trouble.error()).filter(|_| trouble != Trouble::GivenUp);
-                let told = |partition: &TopicPartition| Fact::RequestFailed {
-                    request: request.api(),
-                    partition: Some(partition.clone()),
-                    error,
-                };
+                let told =
+                    |partition: &TopicPartition| Fact::RequestFailed { request: request.api(), partition: Some(partition.clone()), error };
                 return batches.iter().map(|(partition, _)| told(partition)).collect();
             }
             Request::Fetch(fetch) => {
@@ -245,7 +243,7 @@ impl OutsideNode {
         let Some(write) = self.writes.get_mut(partition) else { return };
         write.open = write.open.saturating_sub(1);
         write.answer = Some(Answered::Failed(trouble));
-        // What can never be stored is not sent again.
+        // The client does not retry after a non-retriable error.
         if !trouble.error().is_retriable() {
             write.waits_since = write.waits_since.filter(|_| write.open > 0);
         } else if let Some(crc) = checksum(batch) {
@@ -278,7 +276,7 @@ impl OutsideNode {
                 GroupRequest::ConsumerGroupHeartbeat(heartbeat),
                 GroupResponse::ConsumerGroupHeartbeat { error: ErrorCode::None, epoch, assignment: Some(partitions), .. },
             ) => return self.is_assigned(&heartbeat.member_id, *epoch, partitions.clone()),
-            // The group has dropped it. If it joins again, then as another member.
+            // The group has removed this member. If the client rejoins, it gets a new member id.
             (GroupRequest::Heartbeat { member_id, .. }, GroupResponse::Heartbeat { error: ErrorCode::UnknownMemberId })
             | (GroupRequest::SyncGroup { member_id, .. }, GroupResponse::SyncGroup { error: ErrorCode::UnknownMemberId, .. }) => {
                 self.leaves(member_id);
@@ -303,7 +301,7 @@ impl OutsideNode {
         }
     }
 
-    /// Forgets the partitions that no longer belong to any of its members.
+    /// Stops tracking the partitions that are no longer assigned to any of the client's members.
     fn forget_reads(&mut self) {
         let OutsideNode { reads, members, .. } = self;
         reads.retain(|partition, _| members.values().any(|assigned| assigned.binary_search(partition).is_ok()));
@@ -320,7 +318,7 @@ impl OutsideNode {
     }
 }
 
-/// Tells the batches of a stock client apart.
+/// The CRC that identifies a batch from a stock client.
 fn checksum(batch: &RecordBatch) -> Option<u32> {
     if let Records::Sent(sent) = &batch.records { Some(sent.crc()) } else { None }
 }

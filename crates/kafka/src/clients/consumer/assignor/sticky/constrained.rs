@@ -1,4 +1,4 @@
-//! The sticky assignment if all members subscribe to the same topics: everyone gets up to a quota.
+//! The sticky assignment when all members subscribe to the same topics: each member is filled up to a quota.
 
 use super::{Claims, Group};
 use crate::clients::consumer::assignor::partition_order;
@@ -13,18 +13,18 @@ type Built = (Vec<Vec<TopicPartition>>, SortedMap<TopicPartition, usize>);
 struct Builder<'a> {
     group: &'a Group<'a>,
     disputed: BTreeSet<TopicPartition>,
-    /// The partitions that an owner may have to give up, with that owner.
+    /// The partitions that may be revoked, each with its current owner.
     revoked: SortedMap<TopicPartition, usize>,
     lists: Vec<Vec<TopicPartition>>,
     transferring: SortedMap<TopicPartition, usize>,
     min_quota: usize,
     max_quota: usize,
-    /// How many members may have more than the lower quota.
+    /// How many members may have more than `min_quota` partitions.
     expected_over_min: usize,
     over_min: usize,
-    /// The members below the lower quota.
+    /// The members with fewer than `min_quota` partitions.
     under_min: Vec<usize>,
-    /// The members at the lower quota that may get one more.
+    /// The members with exactly `min_quota` partitions that may get one more.
     at_min: Vec<usize>,
 }
 
@@ -82,7 +82,8 @@ impl Builder<'_> {
         }
     }
 
-    /// By topic and partition; if racks matter, partitions close to fewer members come first.
+    /// Returns the unassigned partitions, sorted by topic and number. With rack awareness, partitions that share a rack with fewer members
+    /// come first.
     fn unassigned(&self) -> Vec<TopicPartition> {
         let assigned: BTreeSet<&TopicPartition> = self.lists.iter().flatten().collect();
         let mut unassigned = self.group.partitions(self.group.topics.keys());
@@ -92,12 +93,12 @@ impl Builder<'_> {
         unassigned
     }
 
-    /// The first member with a replica in its rack; the search starts at `first` and wraps around.
+    /// Returns the index of the first member whose rack has a replica of the partition, starting at `first` and wrapping around.
     fn next_near(&self, partition: &TopicPartition, members: &[usize], first: usize) -> Option<usize> {
         (0..members.len()).map(|step| (first + step) % members.len()).find(|i| self.group.in_rack(members[*i], partition))
     }
 
-    /// Assigns what it can within racks, and returns the rest.
+    /// Assigns partitions to members in a matching rack where possible, and returns the remaining partitions.
     fn deal_within_racks(&mut self, unassigned: Vec<TopicPartition>) -> Vec<TopicPartition> {
         if !self.group.rack_aware {
             return unassigned;
@@ -149,7 +150,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns how many partitions the member has then.
+    /// Assigns a partition to a member and returns the member's new partition count.
     fn give(&mut self, partition: TopicPartition, member: usize) -> usize {
         let from_another = self.revoked.get(&partition).is_some_and(|owner| *owner != member);
         if from_another || self.disputed.contains(&partition) {

@@ -1,5 +1,5 @@
-//! The sticky assignment if members subscribe to different topics: each partition goes to the member with the fewest, then partitions move
-//! as long as that improves the balance.
+//! The sticky assignment when members subscribe to different topics. Each partition goes to the least loaded member, and partitions are
+//! then moved as long as that improves the balance.
 
 use super::{Claims, Group};
 use crate::java;
@@ -11,13 +11,13 @@ struct Builder<'a> {
     group: &'a Group<'a>,
     /// The subscribers of each topic.
     consumers: SortedMap<&'a Topic, Vec<usize>>,
-    /// The known topics of each member.
+    /// The existing topics that each member subscribes to.
     wanted: Vec<BTreeSet<&'a Topic>>,
     lists: Vec<Vec<TopicPartition>>,
     owner: SortedMap<TopicPartition, usize>,
-    /// The members whose partitions can't change any more.
+    /// For each member, whether it is excluded from reassignment.
     fixed: Vec<bool>,
-    /// The owners before the latest generation.
+    /// Each partition's owner before the latest generation.
     previous: SortedMap<&'a TopicPartition, usize>,
     movements: Movements,
 }
@@ -55,7 +55,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Takes partitions away from members that no longer want or shouldn't have them. Returns whether there were any.
+    /// Removes partitions from members that no longer subscribe to their topic or are in the wrong rack. Returns whether any were removed.
     fn drop_unwanted(&mut self) -> bool {
         let mut dropped = false;
         for member in 0..self.lists.len() {
@@ -67,14 +67,14 @@ impl<'a> Builder<'a> {
         dropped
     }
 
-    /// The members whose partitions can still change, by how many they have, then by id.
+    /// Returns the members that take part in reassignment, sorted by partition count and then by id.
     fn by_load(&self) -> Vec<usize> {
         let mut members: Vec<usize> = (0..self.lists.len()).filter(|member| !self.fixed[*member]).collect();
         members.sort_by_cached_key(|member| (self.lists[*member].len(), self.group.rank[*member]));
         members
     }
 
-    /// By the number of subscribers of the topic, then by name.
+    /// Returns all partitions, sorted by their topic's number of subscribers and then by topic name.
     fn sorted_partitions(&self) -> Vec<TopicPartition> {
         let mut topics: Vec<(&Topic, usize)> = self.consumers.iter().map(|(topic, list)| (*topic, list.len())).collect();
         topics.sort_by(|(a, fewer), (b, more)| fewer.cmp(more).then_with(|| java::compare(a, b)));
@@ -154,7 +154,8 @@ impl<'a> Builder<'a> {
     /// Moves partitions until that no longer improves the balance. Returns whether any moved.
     fn reassign(&mut self, partitions: &[TopicPartition]) -> bool {
         let mut reassigned = false;
-        // Every pass that changes something evens out two members. The limit is for contradictory claims, with which it might not.
+        // Each pass that moves a partition evens out two members. The pass limit guards against contradictory claims, which could prevent
+        // convergence.
         for _ in 0..=partitions.len() * self.lists.len() {
             let mut modified = false;
             for partition in partitions {
@@ -173,8 +174,7 @@ impl<'a> Builder<'a> {
         reassigned
     }
 
-    /// The member that should have this partition instead of its owner: a previous owner or else the one with the fewest partitions, if
-    /// that improves the balance.
+    /// Returns the member to move this partition to if that improves the balance: its previous owner, or else the least loaded subscriber.
     fn better_owner(&self, partition: &TopicPartition) -> Option<usize> {
         let owner = self.owner.get(partition).copied()?;
         let helps = |other: usize| self.lists[owner].len() > self.lists[other].len() + 1;
@@ -200,7 +200,7 @@ impl<'a> Builder<'a> {
         self.owner.insert(moved, to);
     }
 
-    /// The sum of the differences between all pairs of members; 0 is perfect balance.
+    /// The sum of the differences in partition count between all pairs of members; 0 is perfect balance.
     fn score(&self, lists: &[Vec<TopicPartition>]) -> usize {
         let lens: Vec<usize> = lists.iter().zip(&self.fixed).filter(|(_, fixed)| !**fixed).map(|(list, _)| list.len()).collect();
         lens.iter().enumerate().flat_map(|(i, a)| lens[i + 1..].iter().map(move |b| a.abs_diff(*b))).sum()
@@ -223,7 +223,7 @@ fn previous_owners<'a>(group: &Group<'a>) -> SortedMap<&'a TopicPartition, usize
     previous.into_iter().map(|(partition, (_, member))| (partition, member)).collect()
 }
 
-/// Which partitions moved between which members, so that two partitions of a topic don't swap places (PartitionMovements).
+/// Tracks partition moves between members, so that two partitions of a topic don't swap places (PartitionMovements).
 #[derive(Default)]
 struct Movements {
     by_partition: SortedMap<TopicPartition, (usize, usize)>,
@@ -246,7 +246,7 @@ impl Movements {
         self.by_pair.entry((partition.topic.clone(), origin, to)).or_default().push(partition.clone());
     }
 
-    /// The partition to move instead of this one, if one of the same topic moved the opposite way.
+    /// Returns the partition to move: one of the same topic that moved in the opposite direction, or else `partition` itself.
     fn actual(&self, partition: &TopicPartition, from: usize, to: usize) -> TopicPartition {
         let origin = self.by_partition.get(partition).map_or(from, |(origin, _)| *origin);
         let back = self.by_pair.get(&(partition.topic.clone(), to, origin)).map_or(&[][..], Vec::as_slice);

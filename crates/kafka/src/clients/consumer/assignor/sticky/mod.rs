@@ -12,14 +12,15 @@ use crate::sim::SortedMap;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// The assignment to reach.
+/// The assignment that the group should converge to.
 pub(super) struct Target {
     pub(super) assignment: Assignment,
     /// The partitions that change owners with their new owner; `None` if that wasn't computed.
     pub(super) transferring: Option<SortedMap<TopicPartition, Rc<str>>>,
 }
 
-/// What a member tells of its last assignment. It has given that up when it joins, so its subscription can't say (StickyAssignor).
+/// Encodes a member's last assignment as subscription user data. The member revokes all partitions before it joins, so the subscription's
+/// owned partitions are empty (StickyAssignor).
 pub fn user_data((assignment, generation): &(Vec<TopicPartition>, i32)) -> Vec<u8> {
     let mut bytes = Vec::new();
     subscription::put_partitions(assignment, &mut bytes);
@@ -27,13 +28,13 @@ pub fn user_data((assignment, generation): &(Vec<TopicPartition>, i32)) -> Vec<u
     bytes
 }
 
-/// Reads what [`user_data`] has written.
+/// Decodes the assignment and generation that [`user_data`] encoded.
 pub fn last_assignment(user_data: &[u8], known: &[Topic]) -> Option<(Vec<TopicPartition>, i32)> {
     let mut fields = Fields(user_data);
     Some((subscription::partitions(&mut fields, known)?, fields.int32()?))
 }
 
-/// Assigns every partition of `topics`; each topic has partitions and subscribers.
+/// Assigns every partition of `topics`. Each topic must have partitions and subscribers.
 pub fn assign(topics: &Topics, members: &[Subscriber]) -> Assignment {
     target(topics, members).assignment
 }
@@ -54,7 +55,7 @@ pub(super) fn target(topics: &Topics, members: &[Subscriber]) -> Target {
     }
 }
 
-/// The members in the iteration order of Java's `HashMap` of their ids, and their topics.
+/// The assignor's input: the topics, and the members in the iteration order of a Java `HashMap` keyed by member id.
 struct Group<'a> {
     topics: &'a Topics,
     members: Vec<&'a Subscriber>,
@@ -117,7 +118,7 @@ impl<'a> Group<'a> {
         self.topics.get(&partition.topic)?.get(usize::try_from(partition.partition).ok()?)
     }
 
-    /// The member's rack, if racks matter.
+    /// The member's rack, or `None` if the assignment is not rack-aware.
     fn rack(&self, member: usize) -> Option<&Rc<str>> {
         rack_of(self.members[member]).filter(|_| self.rack_aware)
     }
@@ -126,7 +127,7 @@ impl<'a> Group<'a> {
         self.rack(member).is_some_and(|rack| self.racks_of(partition).is_some_and(|racks| racks.contains(rack)))
     }
 
-    /// Whether racks matter and the member's rack has no replica.
+    /// Whether the assignment is rack-aware and the member's rack has no replica of the partition.
     fn racks_mismatch(&self, member: usize, partition: &TopicPartition) -> bool {
         self.rack(member).is_some() && !self.in_rack(member, partition)
     }
@@ -138,7 +139,8 @@ impl<'a> Group<'a> {
     }
 }
 
-/// What each member claims to own. Of two claims the later generation counts; within one generation, neither does.
+/// The partitions that each member claims to own. Of two conflicting claims the later generation wins; in the same generation both are
+/// dropped.
 struct Claims {
     owned: Vec<Vec<TopicPartition>>,
     /// Partitions that were claimed twice in one generation.
